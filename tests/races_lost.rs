@@ -73,6 +73,16 @@ const LOST: &[Lost] = &[
     Lost {
         race: |db| workflows::races::ended_beside_a_locked_run(db).boxed_local(),
         changes: &[(
+            "devart_private.advance_run",
+            "if p_spares_run then",
+            "perform r.id from devart.workflow_runs r where r.id = p_run.id for no key update;
+             if p_spares_run then",
+        )],
+        told: "lock timeout",
+    },
+    Lost {
+        race: |db| workflows::races::lost_beside_a_locked_run(db).boxed_local(),
+        changes: &[(
             "devart_private.complete_run",
             "for no key update skip locked",
             "for no key update",

@@ -1,6 +1,7 @@
 -- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
--- others it still waits for; its tasks are made in the transaction that ends the last of these, and
--- no task that ends needs the run's own row.
+-- others it still waits for; its tasks are made in the transaction that ends the last of these.
+-- Who completes a task never locks the run's own row: what would, as the run's end does, is left to
+-- maintain() (p_spares_run).
 --
 -- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
 -- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
@@ -22,6 +23,22 @@ begin
 end
 $$;
 
+-- What a template says about this outcome of its node: done, skip, skip_cascade, fail_run or
+-- compensate. p_outcome: as of end_node.
+create or replace function devart_private.rule_for(
+    p_template devart.task_templates, p_outcome text
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case
+        when p_outcome = 'done' then 'done'
+        when p_outcome = 'cascaded' then 'skip_cascade'
+        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
+        else p_template.when_exhausted end;
+end
+$$;
+
 -- What follows when a node has come to an end: ends (those after it go on), cascades (those after
 -- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
 -- cascaded.
@@ -33,11 +50,7 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
+    v_rule text := devart_private.rule_for(p_template, p_outcome);
     v_failed devart.task_templates;
 begin
     update devart.run_nodes n
@@ -65,9 +78,13 @@ begin
 end
 $$;
 
+drop function if exists devart_private.begin_node(
+    devart.workflow_runs, devart.task_templates, boolean);
+
 -- What follows for a node when all before it has ended; as end_node, or waits, or later.
 create or replace function devart_private.begin_node(
-    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean
+    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean,
+    p_spares_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -85,6 +102,10 @@ begin
         return v_made.outcome;
     end if;
     if v_made.outcome <> 'done' then
+        if p_spares_run and devart_private.rule_for(p_template, v_made.outcome)
+            in ('fail_run', 'compensate') then
+            return 'later';
+        end if;
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
@@ -114,7 +135,7 @@ end
 $$;
 
 -- Completes a run, whose last node (p_position) is due. If somebody has the run locked, maintain()
--- does it: who ends a task waits for nobody.
+-- does it: who fails or cancels a task does not wait for that.
 create or replace function devart_private.complete_run(p_run_id uuid, p_position int)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -130,13 +151,15 @@ begin
 end
 $$;
 
+drop function if exists devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz);
+
 -- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
 -- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
 -- recursion, so that a long chain of skipped templates ends. What is not done at p_until is left to
 -- maintain().
 create or replace function devart_private.advance_run(
     p_run devart.workflow_runs, p_due int[], p_cascading int[] default '{}',
-    p_until timestamptz default null
+    p_until timestamptz default null, p_spares_run boolean default false
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -181,12 +204,16 @@ begin
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
             continue when v_is_failing;
-            perform devart_private.complete_run(p_run.id, v_position);
+            if p_spares_run then
+                insert into devart_private.due_runs (run_id) values (p_run.id);
+            else
+                perform devart_private.complete_run(p_run.id, v_position);
+            end if;
             return;
         end if;
         select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
         continue when v_is_failing and not v_template.compensates;
-        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
+        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded, p_spares_run);
         exit when v_effect = 'over';
         if v_effect = 'later' then
             insert into devart_private.due_runs (run_id) values (p_run.id);
@@ -236,6 +263,42 @@ begin
 end
 $$;
 
+-- Ends the nodes that compensate and whose last task was completed; gives whether the run has ended
+-- with that.
+create or replace function devart_private.end_compensations(p_run devart.workflow_runs)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_template devart.task_templates;
+begin
+    for v_template in
+        select t.* from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+        where n.run_id = p_run.id and n.status = 'IN_PROGRESS' and n.open_parts = 0
+          and t.compensates
+        order by n.position
+    loop
+        perform n.position from devart.run_nodes n
+        where n.run_id = p_run.id and n.position = v_template.position
+          and n.status = 'IN_PROGRESS' and n.open_parts = 0
+        for no key update skip locked;
+        if found then
+            perform r.id from devart.workflow_runs r where r.id = p_run.id
+            for no key update skip locked;
+        end if;
+        if found then
+            perform devart_private.end_node(p_run, v_template, 'done', null);
+        else
+            insert into devart_private.due_runs (run_id) values (p_run.id);
+        end if;
+    end loop;
+    return not exists (
+        select from devart.workflow_runs r
+        where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED'));
+end
+$$;
+
 -- Goes on with what was left of these runs (rows of due_runs), for two seconds.
 create or replace function devart_private.advance_due_runs(p_ids uuid[])
 returns int language plpgsql
@@ -274,6 +337,7 @@ begin
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;
         end if;
+        continue when devart_private.end_compensations(v_run);
         perform devart_private.give_turns(v_run.id);
         v_due := array(
             select n.position from devart.run_nodes n
@@ -414,6 +478,10 @@ begin
         end if;
         return;
     end if;
+    if p_went_well and v_template.compensates then
+        insert into devart_private.due_runs (run_id) values (p_run_id);
+        return;
+    end if;
     v_effect := devart_private.end_node(
         v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
         case when v_is_lost then coalesce(p_error, 'it was cancelled') end);
@@ -428,7 +496,8 @@ begin
     if v_effect <> 'over' then
         perform devart_private.advance_run(
             v_run, devart_private.due_after(v_template, v_effect),
-            case when v_effect = 'cascades' then v_template.successors else '{}' end);
+            case when v_effect = 'cascades' then v_template.successors else '{}' end,
+            p_spares_run => p_went_well);
     end if;
 end
 $$;

@@ -342,7 +342,8 @@ begin
     if p_schedule.overlap <> 'allow' then
         v_open := array(
             select r.id from devart.workflow_runs r
-            where r.schedule_id = p_schedule.id and r.status in ('RUNNING', 'PAUSED'));
+            where r.schedule_id = p_schedule.id and r.status in ('RUNNING', 'PAUSED')
+              and not devart_private.is_through(r.id));
     end if;
     if v_open <> '{}' and p_schedule.overlap = 'skip' then
         reason := format('run %s is still open', v_open[1]);

@@ -66,7 +66,7 @@ begin
             r.began_at + make_interval(secs => w.timeout_seconds)
                 + devart_private.time_off(r) as ends_at
         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-        where r.id = any (p_ids)
+        where r.id = any (p_ids) and not devart_private.is_through(r.id)
     loop
         if v_run.ends_at <= now() then
             v_count := v_count + devart_private.fail_run(v_run.id, format(

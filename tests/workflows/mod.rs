@@ -14,6 +14,7 @@ mod portions;
 mod progress;
 pub(crate) mod races;
 mod random_graphs;
+mod run_row;
 pub(crate) mod schedules;
 mod told;
 pub(crate) mod turns;
@@ -113,6 +114,7 @@ impl World {
         self.complete(&next, result).await
     }
 
+    /// Also does what a completion leaves to periodic work: whatever locks the run.
     pub async fn complete(&self, claim: &Claim, result: Value) -> Result<()> {
         let status: String =
             sqlx::query_scalar("select status from devart.complete_task($1, $2, $3)")
@@ -122,6 +124,12 @@ impl World {
                 .fetch_one(&self.db.owner)
                 .await?;
         assert_eq!(status, "DONE");
+        self.end_runs().await
+    }
+
+    pub async fn end_runs(&self) -> Result<()> {
+        let steps = "select devart_private.complete_runs(100), devart_private.go_on_with_runs(100)";
+        sqlx::query(steps).execute(&self.db.owner).await?;
         Ok(())
     }
 

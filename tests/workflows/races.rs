@@ -75,6 +75,7 @@ pub async fn many_siblings(db: Database, siblings: usize) -> Result<()> {
         done == siblings + 1,
         "{done} tasks of {siblings} siblings and their successor"
     );
+    world.end_runs().await?;
     let (status, _) = world.status(run_id).await?;
     ensure!(status == "COMPLETED", "the run is {status}");
     Ok(())
@@ -121,6 +122,32 @@ pub async fn last_two(db: Database, siblings: usize) -> Result<()> {
 #[tokio::test]
 async fn who_ends_tasks_waits_for_nobody_who_has_their_run_locked() -> Result<()> {
     ended_beside_a_locked_run(Database::create().await?).await
+}
+
+#[tokio::test]
+async fn who_loses_the_last_task_waits_for_nobody_who_has_its_run_locked() -> Result<()> {
+    lost_beside_a_locked_run(Database::create().await?).await
+}
+
+/// One that the run can do without.
+pub async fn lost_beside_a_locked_run(db: Database) -> Result<()> {
+    let world = World::of(db).await?;
+    let only = template("only", json!({"when_exhausted": "skip"}));
+    let run_id = world.run(json!([only])).await?;
+    let (mut person, mut agent) = (world.db.session().await?, world.db.session().await?);
+    let mut locking = person.begin().await?;
+    sqlx::query("select from devart.workflow_runs for update")
+        .execute(&mut *locking)
+        .await?;
+    sqlx::raw_sql("set lock_timeout = '2s'")
+        .execute(&mut agent)
+        .await?;
+    fail(&mut agent, &world.take().await?, false).await?;
+    locking.commit().await?;
+    world.db.maintain().await?;
+    let (status, _) = world.status(run_id).await?;
+    ensure!(status == "COMPLETED", "the run is {status}");
+    Ok(())
 }
 
 /// Neither those that others follow, of each kind, nor the last one.
@@ -428,6 +455,7 @@ pub async fn expired_beside_a_batch(db: Database) -> Result<()> {
     let (expired, ended) = (expired?, ended?);
     ensure!(expired == 2, "{expired} approvals expired");
     ensure!(ended == ["DONE"; 2], "the batch ended so: {ended:?}");
+    world.end_runs().await?;
     for run_id in runs {
         let (status, _) = world.status(run_id).await?;
         ensure!(status == "COMPLETED", "a run is {status}");
@@ -451,7 +479,8 @@ pub async fn failed_while_compensating(db: Database) -> Result<()> {
             template("undo", json!({})),
             template("left", json!({})),
             template("begun", json!({})),
-            template("last", json!({})),
+            // Who completes it would leave the run's failure to periodic work.
+            template("last", json!({"when_exhausted": "skip"})),
             template(
                 "skipped",
                 json!({"depends_on": ["left"], "condition": "1 == 2"})
@@ -477,7 +506,7 @@ pub async fn failed_while_compensating(db: Database) -> Result<()> {
     replace_in(owner, function, too_late, in_time).await?;
     let last = take("last");
     let (one, other) = (owner.clone(), owner.clone());
-    let failing = async move { complete(&one, &last).await };
+    let failing = async move { fail(&one, &last, false).await };
     let going_on = async move {
         let go_on = sqlx::query("select devart_private.go_on_with_runs(100)");
         go_on.execute(&other).await
@@ -485,8 +514,8 @@ pub async fn failed_while_compensating(db: Database) -> Result<()> {
     let next = "select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
                 where n.run_id = $1 and t.key = 'next' for no key update of n";
     let (ended, went_on) = behind(&world.db, (run_id, next), failing, going_on).await?;
-    let ended = ended?;
-    ensure!(ended == "DONE", "the last task is {ended}");
+    let (ended, _) = ended?;
+    ensure!(ended == "FAILED", "the last task is {ended}");
     went_on?;
     let done = world.finish_all().await?;
     ensure!(done == ["undo"], "afterwards there was {done:?}");

@@ -9,6 +9,7 @@ use time::format_description::well_known::Rfc3339;
 use super::{World, template};
 use crate::support::functions::replace_in;
 use crate::support::maintenance::maintain;
+use crate::support::queue::complete;
 use crate::support::wait::eventually;
 use crate::support::{Database, refusal, run_sql, sqlstate};
 
@@ -400,6 +401,22 @@ async fn a_start_is_left_out_while_the_run_before_is_open() -> Result<()> {
             .fetch_one(&world.db.owner)
             .await?;
     assert_eq!(open, 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_run_whose_last_task_is_done_keeps_no_start_from_being_made() -> Result<()> {
+    let world = World::create().await?;
+    schedule(&world, "* * * * *", json!({})).await?;
+    for _ in 0..2 {
+        sqlx::raw_sql("delete from devart.schedule_starts")
+            .execute(&world.db.owner)
+            .await?;
+        look_back(&world, "130 seconds").await?;
+        world.db.maintain().await?;
+        assert_eq!(outcomes(&world).await?[0], "run");
+        complete(&world.db.owner, &world.take().await?).await?;
+    }
     Ok(())
 }
 

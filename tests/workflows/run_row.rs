@@ -1,0 +1,104 @@
+//! Who completes a task takes no lock on the row of its run, whatever follows from it.
+
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{World, template};
+use crate::support::queue::{claim, complete};
+
+/// Whoever locks a row, however weakly, or changes it leaves their transaction in it.
+const TRACE: &str =
+    "select concat_ws(' ', xmin, xmax, ctid) from devart.workflow_runs where id = $1";
+
+/// Completes all that is to be had; gives how many tasks that were.
+async fn complete_all(world: &World, run_id: Uuid) -> Result<usize> {
+    let mut completed = 0;
+    while let Some(held) = claim(&world.db.owner, world.agent.id).await? {
+        let before: String = world.value(TRACE, run_id).await?;
+        complete(&world.db.owner, &held).await?;
+        let after: String = world.value(TRACE, run_id).await?;
+        ensure!(before == after, "{} has locked its run", held.title);
+        completed += 1;
+    }
+    Ok(completed)
+}
+
+fn after_first(more: Value) -> Value {
+    let mut second = template("second", more);
+    second["depends_on"] = json!(["first"]);
+    json!([template("first", json!({})), second])
+}
+
+#[tokio::test]
+async fn no_completion_locks_its_run_however_that_ends() -> Result<()> {
+    let world = World::create().await?;
+    let broken = "{{ tasks.first.result.name }}";
+    let mut compensated = after_first(json!({
+        "title_template": broken, "when_exhausted": "compensate", "compensate_with": "undo",
+    }));
+    let templates = compensated.as_array_mut().expect("a list");
+    templates.push(template("undo", json!({})));
+    let many = format!("{:?}", [0; 65]);
+    for (templates, tasks, end) in [
+        (after_first(json!({})), 2, "COMPLETED"),
+        (after_first(json!({"for_each": many})), 66, "COMPLETED"),
+        (after_first(json!({"for_each": "[]"})), 1, "COMPLETED"),
+        (after_first(json!({"condition": "1 == 2"})), 1, "COMPLETED"),
+        (
+            after_first(json!({"condition": "1 == 2", "when_unmet": "fail"})),
+            1,
+            "FAILED",
+        ),
+        (after_first(json!({"title_template": broken})), 1, "FAILED"),
+        (compensated, 2, "FAILED"),
+    ] {
+        let run_id = world.run(templates.clone()).await?;
+        let mut completed = 0;
+        for _ in 0..2 {
+            completed += complete_all(&world, run_id).await?;
+            world.db.maintain().await?;
+        }
+        let (status, _) = world.status(run_id).await?;
+        assert_eq!((completed, &*status), (tasks, end), "{templates}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_run_that_is_through_in_time_does_not_time_out_before_its_end_is_written() -> Result<()> {
+    let world = World::create().await?;
+    let templates = [template("only", json!({}))];
+    let definition = json!({"name": "w", "timeout_seconds": 60, "templates": templates});
+    let run_id = world
+        .trigger(world.apply(definition).await?, json!({}))
+        .await?;
+    complete_all(&world, run_id).await?;
+    sqlx::query(
+        "update devart.workflow_runs
+         set began_at = began_at - interval '1 hour', timeout_at = timeout_at - interval '1 hour'",
+    )
+    .execute(&world.db.owner)
+    .await?;
+    world.db.maintain().await?;
+    assert_eq!(world.status(run_id).await?, ("COMPLETED".to_owned(), None));
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_round_of_periodic_work_completes_the_runs_of_a_busy_second() -> Result<()> {
+    let world = World::create().await?;
+    let workflow_id = world.workflow(json!([template("only", json!({}))])).await?;
+    sqlx::query("select devart.trigger_workflow($1) from generate_series(1, 300)")
+        .bind(workflow_id)
+        .execute(&world.db.owner)
+        .await?;
+    while let Some(held) = claim(&world.db.owner, world.agent.id).await? {
+        complete(&world.db.owner, &held).await?;
+    }
+    assert_eq!(world.db.maintain().await?["runs_completed"], 300);
+    let left = "select count(*) from devart_private.due_runs";
+    let left: i64 = sqlx::query_scalar(left).fetch_one(&world.db.owner).await?;
+    assert_eq!(left, 0);
+    Ok(())
+}
