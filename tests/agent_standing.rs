@@ -11,6 +11,7 @@ use crate::support::api::Api;
 use crate::support::budget::{audit, hold_of, reserve_with, service, standing, usd};
 use crate::support::queue::{claim, claim_batch, create, status};
 use crate::support::{Agent, Caller, Database, refusal, run_sql, sqlstate};
+use crate::task_isolation::{LEVELS, begin};
 
 /// Everything that an agent can call to act but to say what it has spent, of which `{own}` is its
 /// task and `{hold}` its hold; in `{other}` it has begun a step.
@@ -150,14 +151,17 @@ impl Work {
         })
     }
 
+    fn fill(&self, act: &str) -> String {
+        let fill = |sql: String, (name, value): &(&str, String)| sql.replace(name, value);
+        self.replacements.iter().fold(act.to_owned(), fill)
+    }
+
     /// What becomes of each of the agent's calls in this session, each taken back.
     async fn outcomes(&self, session: &mut PgConnection) -> Result<Vec<(String, String)>> {
         let mut outcomes = Vec::new();
         for act in ACTS {
-            let fill = |sql: String, (name, value): &(&str, String)| sql.replace(name, value);
-            let sql = self.replacements.iter().fold((*act).to_owned(), fill);
             run_sql(session, "begin".to_owned()).await?;
-            let outcome = run_sql(session, sql).await;
+            let outcome = run_sql(session, self.fill(act)).await;
             run_sql(session, "rollback".to_owned()).await?;
             outcomes.push(((*act).to_owned(), sqlstate(&outcome)));
         }
@@ -192,6 +196,30 @@ impl Work {
             .await?;
         Ok(session)
     }
+}
+
+#[tokio::test]
+async fn a_transaction_that_began_before_an_agent_was_shut_out_does_nothing_after() -> Result<()> {
+    for level in LEVELS {
+        for end in [
+            "update devart_private.agent_api_keys set revoked_at = now()",
+            "select devart.set_agent_activation(id, false) from devart.agents",
+        ] {
+            let work = Work::create().await?;
+            let mut session = work.session_by_key().await?;
+            begin(&mut session, level).await?;
+            sqlx::query(end).execute(&work.db.owner).await?;
+            for act in ACTS {
+                run_sql(&mut session, "savepoint before".to_owned()).await?;
+                let outcome = run_sql(&mut session, work.fill(act)).await;
+                run_sql(&mut session, "rollback to before".to_owned()).await?;
+                let outcome = sqlstate(&outcome);
+                let is_refused = ["42501", "40001"].contains(&outcome.as_str());
+                assert!(is_refused, "{level}: {end}; {act}: {outcome}");
+            }
+        }
+    }
+    Ok(())
 }
 
 /// So a new function that agents may call is tried, too.

@@ -11,7 +11,8 @@ use crate::support::budget::{
     settle, standing, usd, used,
 };
 use crate::support::queue::{create, status};
-use crate::support::{Agent, Database};
+use crate::support::{Agent, Database, sqlstate};
+use crate::task_isolation::{LEVELS, begin};
 
 /// A task of 50 US dollars at a service that has 1, and whose money people granted.
 struct Granted {
@@ -443,6 +444,47 @@ async fn no_call_goes_out_with_a_hold_whose_service_was_disabled_since() -> Resu
         let mark = sqlx::query_scalar("select devart.mark_dispatched($1)").bind(hold_id);
         let marked: bool = mark.fetch_one(owner).await?;
         assert_eq!(marked, goes_out, "{status}");
+    }
+    Ok(())
+}
+
+const DISABLE: &str = r#"select devart.update_service($1, '{"status": "DISABLED"}')"#;
+const DEFER: &str = "select devart.defer_service($1, now() + interval '1 hour', 'asked to wait')";
+
+#[tokio::test]
+async fn a_transaction_that_began_while_the_service_served_starts_nothing_after() -> Result<()> {
+    for level in LEVELS {
+        for change in [DISABLE, DEFER] {
+            let granted = Granted::create().await?;
+            let mut session = granted.db.session().await?;
+            begin(&mut session, level).await?;
+            let changed = sqlx::query(change).bind(granted.service_id);
+            changed.execute(&granted.db.owner).await?;
+            let claim = sqlx::query("select from devart.claim_tasks($1, 1)").bind(granted.agent.id);
+            let claimed = claim.fetch_all(&mut session).await;
+            let is_right = claimed.as_ref().is_ok_and(Vec::is_empty);
+            assert!(
+                is_right || sqlstate(&claimed) == "40001",
+                "{level}: {change}"
+            );
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_transaction_that_began_while_the_service_served_lets_no_call_out_after() -> Result<()> {
+    for level in LEVELS {
+        let granted = Granted::create().await?;
+        let owner = &granted.db.owner;
+        let hold_id = claim_funded(owner, granted.agent.id, 1).await?[0].hold_id;
+        let mut session = granted.db.session().await?;
+        begin(&mut session, level).await?;
+        let disable = sqlx::query(DISABLE).bind(granted.service_id);
+        disable.execute(owner).await?;
+        let mark = sqlx::query_scalar("select devart.mark_dispatched($1)").bind(hold_id);
+        let marked: bool = mark.fetch_one(&mut session).await?;
+        assert!(!marked, "{level}");
     }
     Ok(())
 }

@@ -22,8 +22,9 @@ const ALIVE: [SandboxStatus; 2] = [SandboxStatus::Provisioning, SandboxStatus::R
 /// # Errors
 /// [`Error::Forbidden`].
 pub fn check(sandbox_id: Uuid) -> Result<(), Error> {
-    let found =
-        spi::connect(|session| SANDBOXES.first(session, &[Key::equals(sandbox_id)], is_alive));
+    let found = spi::connect(|session| {
+        SANDBOXES.first_by_now(session, &[Key::equals(sandbox_id)], is_alive)
+    });
     match found {
         Some(true) => Ok(()),
         _ => Err(Error::Forbidden(

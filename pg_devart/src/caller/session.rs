@@ -25,7 +25,7 @@ pub fn check(session_id: Option<Uuid>) -> Result<(), Error> {
         return Ok(());
     };
     let has_ended = met(&SESSIONS, "ended", session_id, |session, session_id| {
-        let ended_at = SESSIONS.first(session, &[Key::equals(*session_id)], |found| {
+        let ended_at = SESSIONS.first_by_now(session, &[Key::equals(*session_id)], |found| {
             found.get::<TimestampWithTimeZone>(c"ended_at")
         });
         ended_at.flatten().is_some()

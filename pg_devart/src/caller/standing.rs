@@ -4,7 +4,7 @@
 //!
 //! Sessions keep the agents and keys that they met until a row changes in what decides this
 //! (sql/idempotent/255_agents_may_act.sql and 115_service_accounts.sql), so that it costs a call a
-//! look into memory.
+//! look into memory. A transaction that otherwise sees the past is told what is so by now.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -110,7 +110,9 @@ impl Keys {
             key_id.to_owned(),
             |session, id| {
                 let keys = &[Key::equals(id.as_str())];
-                let found = self.index.first(session, keys, |found| self.live(found));
+                let found = self
+                    .index
+                    .first_by_now(session, keys, |found| self.live(found));
                 found.flatten()
             },
         );
@@ -132,7 +134,7 @@ impl Keys {
 
 fn standing(agent_id: Uuid) -> Standing {
     met(&AGENTS, "standing", agent_id, |session, agent_id| {
-        let found = AGENTS.first(session, &[Key::equals(*agent_id)], is_deactivated);
+        let found = AGENTS.first_by_now(session, &[Key::equals(*agent_id)], is_deactivated);
         match found {
             Some(false) => Standing::InService,
             Some(true) => Standing::Deactivated,

@@ -11,7 +11,7 @@ use rust_decimal::Decimal;
 use super::gate::{Ask, Purpose, Verdict};
 use super::payer::Payer;
 use super::reserve::{self, Terms};
-use super::{answer, usd};
+use super::{answer, disabled, usd};
 use crate::pg::spi::{Session, statement};
 use crate::pg::subtransaction::{self, Failure};
 use crate::row_reader::RowReader;
@@ -151,10 +151,12 @@ impl CostlyTask<'_> {
             let rows = statement.rows(session, &arguments);
             let row = rows.first()?;
             let mut columns = RowReader::of(&row);
+            let (hold_id, amount) = (columns.required(), usd::required(&mut columns));
+            let (is_in_its_budget, held_at) = (columns.required(), columns.required());
             Some(Grant {
-                hold_id: columns.required(),
-                amount: usd::required(&mut columns),
-                fits: columns.required(),
+                hold_id,
+                amount,
+                fits: is_in_its_budget && !disabled::by_now(session, held_at),
             })
         })
     }

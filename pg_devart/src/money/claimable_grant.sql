@@ -1,13 +1,12 @@
 -- The hold that people granted the task $1, locked, if they granted it for what the task costs now:
 -- service $3, and at least $4 US dollars. What they granted for a call stays for that
--- (granted.sql). With its amount, and whether agent $2 can have it as it is: it counts in that
--- agent's budget and in no other agent's, and its service was not disabled since.
+-- (granted.sql). With its amount, whether it counts in the budget of agent $2 and in no other
+-- agent's, and the service that it is held at.
 select h.id, h.amount_usd, not exists (
     select from devart.budgets b
     where b.scope = 'agent' and b.scope_id in ($2, h.agent_id)
       and (b.scope_id = $2) <> (b.id = any (h.budget_ids))
-) and not exists (
-    select from devart.service_registry s where s.id = h.service_id and s.status = 'DISABLED')
+), h.service_id
 from devart.holds h
 where h.task_id = $1 and h.status = 'HELD' and h.follows_lease and h.attempt is null
   and not h.dispatched and not h.for_call and h.expires_at > now()

@@ -9,7 +9,7 @@ use pgrx::prelude::*;
 
 use crate::pg::cached;
 use crate::pg::clock;
-use crate::pg::index::{Index, Purpose};
+use crate::pg::index::{Found, Index};
 use crate::pg::spi::{self, Session};
 
 const DEFERRED: Index = Index {
@@ -21,7 +21,7 @@ const DEFERRED: Index = Index {
 /// All services that were put off.
 pub type Deferrals = deferral::Deferrals<Uuid>;
 
-/// Those of this moment.
+/// Those of this moment, also in a transaction that otherwise sees the past.
 pub fn current() -> Rc<Deferrals> {
     cached::get_by(&DEFERRED, "deferrals", || spi::connect(read))
 }
@@ -37,19 +37,16 @@ fn read(session: &Session) -> Deferrals {
     if !DEFERRED.exists() {
         return Deferrals::new([]);
     }
-    DEFERRED.scan(session, Purpose::Read, 0, |scan| {
-        scan.seek(&[]);
-        let mut services = Vec::new();
-        while let Some(service) = scan.next() {
-            let until: TimestampWithTimeZone = service.required(c"deferred_until");
-            let deferred = Deferred {
-                until: until.into(),
-                substitute: service.get(c"substitute_service_id"),
-            };
-            services.push((service.required(c"id"), deferred));
-        }
-        Deferrals::new(services)
-    })
+    Deferrals::new(DEFERRED.all_by_now(session, deferred))
+}
+
+fn deferred(service: &Found) -> (Uuid, Deferred<Uuid>) {
+    let until: TimestampWithTimeZone = service.required(c"deferred_until");
+    let deferred = Deferred {
+        until: until.into(),
+        substitute: service.get(c"substitute_service_id"),
+    };
+    (service.required(c"id"), deferred)
 }
 
 #[pg_schema]

@@ -4,6 +4,7 @@ use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
+use super::disabled;
 use super::hold::Hold;
 use super::payer::Payer;
 use crate::caller;
@@ -15,11 +16,9 @@ statement!(
     MARK,
     "update devart.holds h set dispatched = true
      where h.id = $1 and devart_private.hold_is_alive(h) and not ($2 and h.dispatched)
-       and (h.dispatched or not exists (
-           select from devart.service_registry s
-           where s.id = h.service_id and s.status = 'DISABLED'))
+       and (h.dispatched or not $3)
      returning true",
-    [UUIDOID, BOOLOID]
+    [UUIDOID, BOOLOID, BOOLOID]
 );
 
 /// Says that the call which the hold is for goes out now. From then on the end of the hold's time
@@ -45,7 +44,8 @@ fn mark_dispatched(
         let agent = acting.on(hold.payer.task_id)?;
         check_lease(session, &hold, agent, lease_token)?;
         stops::require_none(hold.payer.work(hold.service_id))?;
-        let arguments = [hold_id.into(), first.into()];
+        let is_disabled = disabled::by_now(session, hold.service_id);
+        let arguments = [hold_id.into(), first.into(), is_disabled.into()];
         let marked = MARK.with(|statement| statement.rows(session, &arguments).len());
         Ok::<_, Error>(marked > 0)
     })?)

@@ -8,6 +8,7 @@ mod budgets;
 mod candidate;
 mod charge;
 mod cost;
+mod disabled;
 mod dispatched;
 mod estimate;
 mod extend;

@@ -57,7 +57,27 @@ impl Index {
         keys: &[Key],
         read: impl FnOnce(&Found) -> R,
     ) -> Option<R> {
-        self.scan(session, Purpose::Read, keys.len(), |scan| {
+        self.first_seeing(session, Sees::Itself, keys, read)
+    }
+
+    /// The same of the row as it is by now, whatever this transaction sees: for what forbids.
+    pub fn first_by_now<R>(
+        &self,
+        session: &Session,
+        keys: &[Key],
+        read: impl FnOnce(&Found) -> R,
+    ) -> Option<R> {
+        self.first_seeing(session, Sees::Now, keys, read)
+    }
+
+    fn first_seeing<R>(
+        &self,
+        session: &Session,
+        sees: Sees,
+        keys: &[Key],
+        read: impl FnOnce(&Found) -> R,
+    ) -> Option<R> {
+        self.scan_seeing(session, sees, Purpose::Read, keys.len(), |scan| {
             scan.seek(keys);
             scan.next().map(|found| read(&found))
         })
