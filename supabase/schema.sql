@@ -5262,6 +5262,39 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0482_past_stops.sql', 'b415de97a4f0bf8120d4edbc19006907b325dc79bbe74ce38295e8e21c790933');
 commit;
 
+-- ---- sql/incremental/0483_sealed_lease_tokens.sql ----
+
+begin;
+-- Who sees a task does not learn the token of its lease (pg_devart/src/tasks/lease_token.rs).
+
+set local role devart_owner;
+
+-- One row: the key with which lease tokens are sealed. With another one all leases are lost.
+create table devart_private.lease_key (
+    is_only boolean not null default true constraint lease_key_pkey primary key
+        constraint lease_key_is_only_check check (is_only),
+    -- Each of these has 122 bits of the server's strong random source.
+    secret bytea not null
+        default sha256(uuid_send(gen_random_uuid()) || uuid_send(gen_random_uuid()))
+        constraint lease_key_secret_check check (length(secret) = 32)
+);
+insert into devart_private.lease_key default values;
+
+comment on column devart.tasks.lease_token is
+    'Tells one lease from another. Sealed: functions take the token that the claim has answered.';
+
+-- New functions of the extension are not the owner's yet.
+reset role;
+
+-- Agents that are at work go on with the tokens that they have.
+update devart.tasks t set lease_token = devart_private.seal_lease_token(t.lease_token)
+where t.status = 'IN_PROGRESS';
+update devart_private.sandbox_identities i
+set lease_token = devart_private.seal_lease_token(i.lease_token);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0483_sealed_lease_tokens.sql', '8b23708869321f6e8d84246c9b2b7d10e47a1390b0259a80c376d405e67ad348');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -9136,7 +9169,8 @@ declare
     v_task_ids uuid[] := array(
         select t.id
         from unnest(p_task_ids, p_lease_tokens) as f (task_id, lease_token)
-        join devart.tasks t on t.id = f.task_id and t.lease_token = f.lease_token
+        join devart.tasks t
+            on t.id = f.task_id and t.lease_token = devart_private.seal_lease_token(f.lease_token)
         where t.status = 'IN_PROGRESS' and (p_agent_id is null or t.agent_id = p_agent_id));
     v_waiting uuid[] := array(
         select d.id from unnest(v_task_ids) t cross join devart_private.dependents(t) d (id));
@@ -9735,6 +9769,30 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/235_lease_tokens.sql ----
+
+begin;
+-- Lease tokens are sealed in rows, by pg_devart/src/tasks/lease_token.rs.
+
+create or replace trigger lease_key_forget_cached after insert or update or delete
+    on devart_private.lease_key
+    for each statement execute function devart_private.forget_cached();
+alter table devart_private.lease_key enable always trigger lease_key_forget_cached;
+
+-- Which attempt at the task the agent makes under this lease; no row when it has no such lease.
+-- For the API, which gives a token for one task to an agent whose key it has seen.
+create or replace function devart_private.attempt_under(
+    p_agent_id uuid, p_task_id uuid, p_lease_token uuid
+)
+returns setof int language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select t.attempt from devart.tasks t
+    where t.id = p_task_id and t.lease_token = devart_private.seal_lease_token(p_lease_token)
+      and t.status = 'IN_PROGRESS' and t.agent_id = p_agent_id and t.lease_expires_at > now()
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/236_replays.sql ----
 
 begin;
@@ -9794,7 +9852,7 @@ set search_path = pg_catalog, pg_temp as $$
     from (select p_claims::jsonb as claims) c
     join devart.tasks t on t.id = p_task_id and t.status = 'DONE'
         and t.id::text = c.claims ->> 'task_id'
-        and t.lease_token::text = c.claims ->> 'lease_token'
+        and devart_private.unseal_lease_token(t.lease_token)::text = c.claims ->> 'lease_token'
         and t.agent_id::text = c.claims ->> 'sub'
     join devart.agents a on a.id = t.agent_id and a.status <> 'DEACTIVATED'
     where c.claims ->> 'key_id' is null or exists (
@@ -16083,8 +16141,9 @@ commit;
 
 begin;
 -- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
--- others it still waits for; its tasks are made in the transaction that ends the last of these, and
--- no task that ends needs the run's own row.
+-- others it still waits for; its tasks are made in the transaction that ends the last of these.
+-- Who completes a task never locks the run's own row: what would, as the run's end does, is left to
+-- maintain() (p_spares_run).
 --
 -- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
 -- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
@@ -16106,6 +16165,22 @@ begin
 end
 $$;
 
+-- What a template says about this outcome of its node: done, skip, skip_cascade, fail_run or
+-- compensate. p_outcome: as of end_node.
+create or replace function devart_private.rule_for(
+    p_template devart.task_templates, p_outcome text
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case
+        when p_outcome = 'done' then 'done'
+        when p_outcome = 'cascaded' then 'skip_cascade'
+        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
+        else p_template.when_exhausted end;
+end
+$$;
+
 -- What follows when a node has come to an end: ends (those after it go on), cascades (those after
 -- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
 -- cascaded.
@@ -16117,11 +16192,7 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
+    v_rule text := devart_private.rule_for(p_template, p_outcome);
     v_failed devart.task_templates;
 begin
     update devart.run_nodes n
@@ -16149,9 +16220,13 @@ begin
 end
 $$;
 
+drop function if exists devart_private.begin_node(
+    devart.workflow_runs, devart.task_templates, boolean);
+
 -- What follows for a node when all before it has ended; as end_node, or waits, or later.
 create or replace function devart_private.begin_node(
-    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean
+    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean,
+    p_spares_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -16169,6 +16244,10 @@ begin
         return v_made.outcome;
     end if;
     if v_made.outcome <> 'done' then
+        if p_spares_run and devart_private.rule_for(p_template, v_made.outcome)
+            in ('fail_run', 'compensate') then
+            return 'later';
+        end if;
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
@@ -16198,7 +16277,7 @@ end
 $$;
 
 -- Completes a run, whose last node (p_position) is due. If somebody has the run locked, maintain()
--- does it: who ends a task waits for nobody.
+-- does it: who fails or cancels a task does not wait for that.
 create or replace function devart_private.complete_run(p_run_id uuid, p_position int)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -16214,13 +16293,15 @@ begin
 end
 $$;
 
+drop function if exists devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz);
+
 -- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
 -- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
 -- recursion, so that a long chain of skipped templates ends. What is not done at p_until is left to
 -- maintain().
 create or replace function devart_private.advance_run(
     p_run devart.workflow_runs, p_due int[], p_cascading int[] default '{}',
-    p_until timestamptz default null
+    p_until timestamptz default null, p_spares_run boolean default false
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -16265,12 +16346,16 @@ begin
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
             continue when v_is_failing;
-            perform devart_private.complete_run(p_run.id, v_position);
+            if p_spares_run then
+                insert into devart_private.due_runs (run_id) values (p_run.id);
+            else
+                perform devart_private.complete_run(p_run.id, v_position);
+            end if;
             return;
         end if;
         select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
         continue when v_is_failing and not v_template.compensates;
-        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
+        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded, p_spares_run);
         exit when v_effect = 'over';
         if v_effect = 'later' then
             insert into devart_private.due_runs (run_id) values (p_run.id);
@@ -16320,6 +16405,42 @@ begin
 end
 $$;
 
+-- Ends the nodes that compensate and whose last task was completed; gives whether the run has ended
+-- with that.
+create or replace function devart_private.end_compensations(p_run devart.workflow_runs)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_template devart.task_templates;
+begin
+    for v_template in
+        select t.* from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+        where n.run_id = p_run.id and n.status = 'IN_PROGRESS' and n.open_parts = 0
+          and t.compensates
+        order by n.position
+    loop
+        perform n.position from devart.run_nodes n
+        where n.run_id = p_run.id and n.position = v_template.position
+          and n.status = 'IN_PROGRESS' and n.open_parts = 0
+        for no key update skip locked;
+        if found then
+            perform r.id from devart.workflow_runs r where r.id = p_run.id
+            for no key update skip locked;
+        end if;
+        if found then
+            perform devart_private.end_node(p_run, v_template, 'done', null);
+        else
+            insert into devart_private.due_runs (run_id) values (p_run.id);
+        end if;
+    end loop;
+    return not exists (
+        select from devart.workflow_runs r
+        where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED'));
+end
+$$;
+
 -- Goes on with what was left of these runs (rows of due_runs), for two seconds.
 create or replace function devart_private.advance_due_runs(p_ids uuid[])
 returns int language plpgsql
@@ -16358,6 +16479,7 @@ begin
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;
         end if;
+        continue when devart_private.end_compensations(v_run);
         perform devart_private.give_turns(v_run.id);
         v_due := array(
             select n.position from devart.run_nodes n
@@ -16498,6 +16620,10 @@ begin
         end if;
         return;
     end if;
+    if p_went_well and v_template.compensates then
+        insert into devart_private.due_runs (run_id) values (p_run_id);
+        return;
+    end if;
     v_effect := devart_private.end_node(
         v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
         case when v_is_lost then coalesce(p_error, 'it was cancelled') end);
@@ -16512,7 +16638,8 @@ begin
     if v_effect <> 'over' then
         perform devart_private.advance_run(
             v_run, devart_private.due_after(v_template, v_effect),
-            case when v_effect = 'cascades' then v_template.successors else '{}' end);
+            case when v_effect = 'cascades' then v_template.successors else '{}' end,
+            p_spares_run => p_went_well);
     end if;
 end
 $$;
@@ -17606,7 +17733,8 @@ begin
     if p_schedule.overlap <> 'allow' then
         v_open := array(
             select r.id from devart.workflow_runs r
-            where r.schedule_id = p_schedule.id and r.status in ('RUNNING', 'PAUSED'));
+            where r.schedule_id = p_schedule.id and r.status in ('RUNNING', 'PAUSED')
+              and not devart_private.is_through(r.id));
     end if;
     if v_open <> '{}' and p_schedule.overlap = 'skip' then
         reason := format('run %s is still open', v_open[1]);
@@ -17781,6 +17909,55 @@ begin
         end if;
     end if;
     return true;
+end
+$$;
+
+-- Whether all of a run has ended well, and only the run itself has yet to.
+create or replace function devart_private.is_through(p_run_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select n.status = 'BLOCKED' and n.open_predecessors = 0 from devart.run_nodes n
+        where n.run_id = p_run_id and n.template_id is null), false);
+end
+$$;
+
+-- Completes those of these runs (rows of due_runs) that are through, all at once: each run that
+-- goes well comes here. What somebody has locked stays for another time.
+create or replace function devart_private.complete_due_runs(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_run_ids uuid[] := array(
+        select n.run_id from devart.run_nodes n
+        where n.run_id = any (array(
+                  select d.run_id from devart_private.due_runs d where d.id = any (p_ids)))
+          and n.template_id is null and n.status = 'BLOCKED' and n.open_predecessors = 0
+        for no key update skip locked);
+begin
+    v_run_ids := array(
+        select r.id from devart.workflow_runs r
+        where r.id = any (v_run_ids) and r.status in ('RUNNING', 'PAUSED') and r.reason is null
+        for no key update skip locked);
+    update devart.run_nodes n set status = 'DONE'
+    where n.run_id = any (v_run_ids) and n.template_id is null;
+    perform devart_private.end_run(u, 'COMPLETED', null) from unnest(v_run_ids) u;
+    delete from devart_private.due_runs d where d.run_id = any (v_run_ids);
+    return cardinality(v_run_ids);
+end
+$$;
+
+create or replace function devart_private.complete_runs(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('complete_due_runs', array(
+        select d.id from devart_private.due_runs d
+        where d.id <> all ((select devart_private.put_off('complete_due_runs'))::uuid[])
+        order by d.id limit p_limit));
 end
 $$;
 
@@ -18680,7 +18857,7 @@ begin
             r.began_at + make_interval(secs => w.timeout_seconds)
                 + devart_private.time_off(r) as ends_at
         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-        where r.id = any (p_ids)
+        where r.id = any (p_ids) and not devart_private.is_through(r.id)
     loop
         if v_run.ends_at <= now() then
             v_count := v_count + devart_private.fail_run(v_run.id, format(
@@ -28871,7 +29048,8 @@ begin
     elsif not coalesce(
         v_task.status = 'IN_PROGRESS' and v_task.agent_id = p_agent_id
         and v_task.lease_expires_at > clock_timestamp()
-        and v_task.lease_token = coalesce(p_lease_token, v_task.lease_token), false) then
+        and (p_lease_token is null
+             or v_task.lease_token = devart_private.seal_lease_token(p_lease_token)), false) then
         perform devart_private.refuse_argument(
             'lease_token', 'is not the current lease of a task that the agent has in hand',
             '55P03');
@@ -29556,7 +29734,8 @@ begin
       and s.id = i.sandbox_id and s.status in ('PROVISIONING', 'RUNNING')
       and t.status = 'IN_PROGRESS' and t.lease_token = i.lease_token
       and t.lease_expires_at > clock_timestamp()
-    returning s.agent_id, i.key_id, s.task_id, i.attempt, i.lease_token, s.id, v_next,
+    returning s.agent_id, i.key_id, s.task_id, i.attempt,
+        devart_private.unseal_lease_token(i.lease_token), s.id, v_next,
         greatest(0, floor(extract(epoch from clock_timestamp() - i.exchanged_at)))::int;
 end
 $$;
@@ -30690,6 +30869,7 @@ begin
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();
     when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
     when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
+    when 'runs_completed' then return devart_private.complete_runs(5000);
     when 'runs_advanced' then return devart_private.go_on_with_runs(100);
     when 'run_tasks_cancelled' then return devart_private.tidy_runs(100);
     when 'checks_told' then
@@ -30729,10 +30909,10 @@ declare
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
         'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',
         'alerts_forgotten', 'outside_work_forgotten', 'starts_forgotten', 'telegram_forgotten',
-        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_advanced', 'run_tasks_cancelled',
-        'checks_told', 'github_retried', 'sandboxes_ended', 'sandboxes_paused', 'sandboxes_paid',
-        'sandboxes_given_up', 'sandboxes_forgotten', 'holds_ended', 'holds_expired',
-        'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
+        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_completed', 'runs_advanced',
+        'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
+        'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
+        'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';
     v_counts int[] := '{}';
@@ -31752,7 +31932,7 @@ grant execute on function
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
     devart_private.extend_charge_as, devart_private.repeated_completion,
-    devart_private.is_passed_over(uuid)
+    devart_private.attempt_under, devart_private.is_passed_over(uuid)
     to authenticator;
 
 -- Supabase Auth, where it keeps the accounts: what it asks before it signs a token

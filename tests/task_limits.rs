@@ -23,11 +23,12 @@ async fn a_task_that_runs_too_long_is_ended_whatever_its_heartbeats_say() -> Res
         .context("the endless one or the other")?;
     claim(&db.owner, agent.id).await?.context("both")?;
     for ended in ["SCHEDULED", "FAILED"] {
-        let held: (uuid::Uuid,) =
-            sqlx::query_as("select lease_token from devart.tasks where id = $1")
-                .bind(id)
-                .fetch_one(&db.owner)
-                .await?;
+        let held: (uuid::Uuid,) = sqlx::query_as(
+            "select devart_private.unseal_lease_token(lease_token) from devart.tasks where id = $1",
+        )
+        .bind(id)
+        .fetch_one(&db.owner)
+        .await?;
         assert_eq!(db.maintain().await?["timed_out"], 0);
         sqlx::query("update devart.tasks set claimed_at = now() - interval '31 seconds'")
             .execute(&db.owner)

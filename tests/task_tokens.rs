@@ -13,6 +13,7 @@ use crate::support::budget::{audit, hold_of, service};
 use crate::support::http::{Http, send};
 use crate::support::queue::{claim, create, expire_lease, start};
 use crate::support::{Agent, Caller, Database, run_sql, sqlstate};
+use crate::task_isolation::begin;
 
 /// What such a token is for. `{own}`: its task, `{hold}` held for it.
 const OWN: &[&str] = &[
@@ -509,16 +510,46 @@ async fn whatever_takes_a_lease_token_is_tried_with_that_of_others() -> Result<(
 
 /// Whoever may read tasks sees it through PostgREST (docs/decisions/lease-tokens.md).
 #[tokio::test]
-async fn a_lease_token_is_worth_nothing_to_anybody_else_who_reads_it() -> Result<()> {
-    let work = Work::create().await?;
-    let other = work.db.agent(&[]).await?.caller();
-    let scopes = ["tasks", "agents", "money", "settings", "stops"];
+async fn what_a_row_shows_of_a_lease_token_is_none_even_for_the_agent() -> Result<()> {
+    let mut work = Work::create().await?;
     let viewer = work.db.person("viewer").await?;
     let read: Uuid = sqlx::query_scalar("select lease_token from devart.tasks where id = $1")
         .bind(work.own)
         .fetch_one(&mut work.db.session_as(viewer).await?)
         .await?;
-    assert_eq!(read, work.lease);
+    work.replacements.insert(0, ("{token}", read.to_string()));
+    // A batch answers for each task.
+    let mut calls = UNDER_A_LEASE.to_vec();
+    calls.retain(|call| !call.contains("complete_tasks"));
+    let mut session = work.db.session_as(work.agent.caller()).await?;
+    work.assert_all(&mut session, &calls, "55P03").await?;
+    let unseal = ["select devart_private.unseal_lease_token('{token}')"];
+    work.assert_all(&mut session, &unseal, "42501").await?;
+    let exchange = json!({"task_id": work.own, "lease_token": read});
+    let api = Api::start(&work.db).await?;
+    let agent = api.agent(&work.agent);
+    let exchanged = agent.post("/api/agents/token", exchange).await?;
+    exchanged.problem(409);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_transaction_that_began_under_a_lease_is_refused_once_that_is_gone() -> Result<()> {
+    let work = Work::create().await?;
+    let mut session = work.session().await?;
+    begin(&mut session, "repeatable read").await?;
+    expire_lease(&work.db.owner, work.own).await?;
+    let charge = work.fill("select devart.charge_service('{service}', 1, '{own}')");
+    assert_eq!(sqlstate(&run_sql(&mut session, charge).await), "42501");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_lease_token_is_worth_nothing_to_anybody_else_who_learns_it() -> Result<()> {
+    let work = Work::create().await?;
+    let other = work.db.agent(&[]).await?.caller();
+    let scopes = ["tasks", "agents", "money", "settings", "stops"];
+    let viewer = work.db.person("viewer").await?;
     let (in_batches, alone): (Vec<&str>, Vec<&str>) = UNDER_A_LEASE
         .iter()
         .partition(|call| call.contains("complete_tasks"));
@@ -530,7 +561,7 @@ async fn a_lease_token_is_worth_nothing_to_anybody_else_who_reads_it() -> Result
         Caller::OnTask {
             agent: other.id().context("an id")?,
             task: work.own,
-            lease: read,
+            lease: work.lease,
         },
     ] {
         let mut session = work.db.session_as(caller).await?;
@@ -544,11 +575,11 @@ async fn a_lease_token_is_worth_nothing_to_anybody_else_who_reads_it() -> Result
         "select outcome from devart.complete_tasks(array[$1]::uuid[], array[$2]::uuid[])",
     )
     .bind(work.own)
-    .bind(read)
+    .bind(work.lease)
     .fetch_one(&mut work.db.session_as(other).await?)
     .await?;
     assert_eq!(outcome, "LEASE_LOST");
-    let exchange = json!({"task_id": work.own, "lease_token": read});
+    let exchange = json!({"task_id": work.own, "lease_token": work.lease});
     let api = Api::start(&work.db).await?;
     let viewer = api.client(viewer);
     let exchanged = viewer.post("/api/agents/token", exchange).await?;

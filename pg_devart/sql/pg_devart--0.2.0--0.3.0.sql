@@ -378,3 +378,17 @@ CREATE  FUNCTION devart_private."reserve_for_agent"(
 VOLATILE PARALLEL UNSAFE
 LANGUAGE c
 AS 'MODULE_PATHNAME', 'reserve_for_agent_wrapper';
+
+CREATE  FUNCTION devart_private."seal_lease_token"(
+	"token" uuid
+) RETURNS uuid
+STRICT STABLE PARALLEL UNSAFE
+LANGUAGE c
+AS 'MODULE_PATHNAME', 'seal_lease_token_wrapper';
+
+CREATE  FUNCTION devart_private."unseal_lease_token"(
+	"sealed" uuid
+) RETURNS uuid
+STRICT STABLE PARALLEL UNSAFE
+LANGUAGE c
+AS 'MODULE_PATHNAME', 'unseal_lease_token_wrapper';

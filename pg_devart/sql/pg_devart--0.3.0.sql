@@ -519,6 +519,13 @@ VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'reserve_for_agent_wrapper';
 
+CREATE  FUNCTION devart_private."seal_lease_token"(
+	"token" uuid /* Uuid */
+) RETURNS uuid /* Uuid */
+STRICT STABLE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'seal_lease_token_wrapper';
+
 CREATE  FUNCTION devart_private."service_waits_until"(
 	"service_id" uuid /* Uuid */
 ) RETURNS timestamp with time zone /* Option < TimestampWithTimeZone > */
@@ -549,6 +556,13 @@ CREATE  FUNCTION devart_private."try_lock"(
 STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'try_lock_wrapper';
+
+CREATE  FUNCTION devart_private."unseal_lease_token"(
+	"sealed" uuid /* Uuid */
+) RETURNS uuid /* Uuid */
+STRICT STABLE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'unseal_lease_token_wrapper';
 
 CREATE  FUNCTION devart_private."usual_costs"(
 	"costs" double precision[], /* Vec < f64 > */

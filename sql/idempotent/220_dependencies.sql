@@ -177,7 +177,8 @@ declare
     v_task_ids uuid[] := array(
         select t.id
         from unnest(p_task_ids, p_lease_tokens) as f (task_id, lease_token)
-        join devart.tasks t on t.id = f.task_id and t.lease_token = f.lease_token
+        join devart.tasks t
+            on t.id = f.task_id and t.lease_token = devart_private.seal_lease_token(f.lease_token)
         where t.status = 'IN_PROGRESS' and (p_agent_id is null or t.agent_id = p_agent_id));
     v_waiting uuid[] := array(
         select d.id from unnest(v_task_ids) t cross join devart_private.dependents(t) d (id));

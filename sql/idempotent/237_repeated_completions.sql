@@ -10,7 +10,7 @@ set search_path = pg_catalog, pg_temp as $$
     from (select p_claims::jsonb as claims) c
     join devart.tasks t on t.id = p_task_id and t.status = 'DONE'
         and t.id::text = c.claims ->> 'task_id'
-        and t.lease_token::text = c.claims ->> 'lease_token'
+        and devart_private.unseal_lease_token(t.lease_token)::text = c.claims ->> 'lease_token'
         and t.agent_id::text = c.claims ->> 'sub'
     join devart.agents a on a.id = t.agent_id and a.status <> 'DEACTIVATED'
     where c.claims ->> 'key_id' is null or exists (

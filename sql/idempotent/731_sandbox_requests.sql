@@ -364,7 +364,8 @@ begin
     elsif not coalesce(
         v_task.status = 'IN_PROGRESS' and v_task.agent_id = p_agent_id
         and v_task.lease_expires_at > clock_timestamp()
-        and v_task.lease_token = coalesce(p_lease_token, v_task.lease_token), false) then
+        and (p_lease_token is null
+             or v_task.lease_token = devart_private.seal_lease_token(p_lease_token)), false) then
         perform devart_private.refuse_argument(
             'lease_token', 'is not the current lease of a task that the agent has in hand',
             '55P03');

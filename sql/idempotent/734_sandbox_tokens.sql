@@ -90,7 +90,8 @@ begin
       and s.id = i.sandbox_id and s.status in ('PROVISIONING', 'RUNNING')
       and t.status = 'IN_PROGRESS' and t.lease_token = i.lease_token
       and t.lease_expires_at > clock_timestamp()
-    returning s.agent_id, i.key_id, s.task_id, i.attempt, i.lease_token, s.id, v_next,
+    returning s.agent_id, i.key_id, s.task_id, i.attempt,
+        devart_private.unseal_lease_token(i.lease_token), s.id, v_next,
         greatest(0, floor(extract(epoch from clock_timestamp() - i.exchanged_at)))::int;
 end
 $$;

@@ -179,10 +179,12 @@ async fn check(world: &World, tasks: i64, poisoned: i64) -> Result<()> {
 /// The lease under which a task was finished is one under which somebody did the work, and nobody was told that
 /// work under another lease was accepted.
 async fn check_journals(world: &World) -> Result<()> {
-    let leases: Vec<(Uuid, Uuid)> =
-        sqlx::query_as("select id, lease_token from devart.tasks where status = 'DONE'")
-            .fetch_all(&world.pool)
-            .await?;
+    let leases: Vec<(Uuid, Uuid)> = sqlx::query_as(
+        "select id, devart_private.unseal_lease_token(lease_token)
+         from devart.tasks where status = 'DONE'",
+    )
+    .fetch_all(&world.pool)
+    .await?;
     let finished_under: BTreeMap<Uuid, Uuid> = leases.into_iter().collect();
     let mut worked = BTreeMap::new();
     for (what, task, lease) in world.journals()? {

@@ -47,10 +47,13 @@ async fn a_no_is_told_to_the_agent_with_its_reason() -> Result<()> {
             (answer.id, answer.note.as_deref()),
             (asked.id, Some("not today"))
         );
-        sqlx::query("select devart.release_task(id, lease_token) from devart.tasks where id = $1")
-            .bind(work.task)
-            .execute(&work.db.owner)
-            .await?;
+        sqlx::query(
+            "select devart.release_task(id, devart_private.unseal_lease_token(lease_token))
+             from devart.tasks where id = $1",
+        )
+        .bind(work.task)
+        .execute(&work.db.owner)
+        .await?;
     }
     Ok(())
 }

@@ -284,10 +284,13 @@ async fn only_what_was_approved_happens_and_once_by_any_door() -> Result<()> {
             sent.push(ACTION.to_owned());
         }
         assert_eq!(house.sent().await?, sent, "{door:?}");
-        sqlx::query("select devart.release_task(id, lease_token) from devart.tasks where id = $1")
-            .bind(work.task)
-            .execute(&db.owner)
-            .await?;
+        sqlx::query(
+            "select devart.release_task(id, devart_private.unseal_lease_token(lease_token))
+             from devart.tasks where id = $1",
+        )
+        .bind(work.task)
+        .execute(&db.owner)
+        .await?;
     }
     Ok(())
 }

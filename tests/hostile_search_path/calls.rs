@@ -41,6 +41,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.sign_in_by_password(a.user_id, 'h', '\\x02', '::1')
         from devart_private.authenticate_password_hash('new@example.org') a"),
     ("authenticator", "select devart_private.repeated_completion('{}', '{message}')"),
+    ("authenticator", "select devart_private.attempt_under('{agent}', '{message}', '{token}')"),
     ("authenticator", "select devart_private.refresh_session('\\x02', '\\x03', '\\x04')"),
     ("authenticator", "select devart_private.signed_in_user(a.user_id, null),
             devart_private.end_sessions(a.user_id, null, 'global')
@@ -277,10 +278,10 @@ pub const CALLS: &[(&str, &str)] = &[
     ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a
         where a.subject = 'grant' and a.status = 'PENDING'"),
     ("devart_agent", "select devart.consume_approval(a.id, a.digest) from devart.tasks t,
-        devart.request_approval(t.id, t.lease_token, 'ls x', key => 'granted', cost_usd => 0.1) a
+        devart.request_approval(t.id, '{token}', 'ls x', key => 'granted', cost_usd => 0.1) a
         where t.id = '{message}'"),
     ("devart_agent", "select devart.request_approval(
-            t.id, t.lease_token, 'ls', preconditions => array['task.priority == ''MEDIUM'''])
+            t.id, '{token}', 'ls', preconditions => array['task.priority == ''MEDIUM'''])
         from devart.tasks t where t.id = '{message}'"),
     ("second", "select devart.inbox()"),
     ("second", "select devart.decide_approval(a.id, 'delegate', delegate_to => '{third}')
@@ -290,27 +291,27 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.start_task('{message}')"),
     ("devart_agent", "select devart.consume_approval(a.id, a.digest) from devart.tasks t,
         devart.request_approval(
-            t.id, t.lease_token, 'ls', preconditions => array['task.priority == ''MEDIUM''']) a
+            t.id, '{token}', 'ls', preconditions => array['task.priority == ''MEDIUM''']) a
         where t.id = '{message}'"),
     ("authenticated", "select devart.end_grant(g.id) from devart.approval_grants g"),
     // steps and waits
-    ("devart_agent", "select devart.begin_step(t.id, t.lease_token, 'read')
+    ("devart_agent", "select devart.begin_step(t.id, '{token}', 'read')
         from devart.tasks t where t.id = '{message}'"),
-    ("devart_agent", "select devart.complete_step(t.id, t.lease_token, 'read', '1')
+    ("devart_agent", "select devart.complete_step(t.id, '{token}', 'read', '1')
         from devart.tasks t where t.id = '{message}'"),
-    ("devart_agent", "select devart.begin_step(t.id, t.lease_token, 'mail', 'once')
+    ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
-    ("devart_agent", "select devart.fail_step(t.id, t.lease_token, 'mail', 'e')
+    ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
         from devart.tasks t where t.id = '{message}'"),
-    ("devart_agent", "select devart.begin_step(t.id, t.lease_token, 'mail', 'once')
+    ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
     ("second", "select devart.why('{message}'), devart.stuck_tasks()"),
     ("second", "select devart.confirm_step('{message}', 'mail', '1')"),
     ("devart_agent", "select devart.start_task('{message}')"),
-    ("devart_agent", "select devart.sleep_until(t.id, t.lease_token, now()),
-            devart.await_children(t.id, t.lease_token)
+    ("devart_agent", "select devart.sleep_until(t.id, '{token}', now()),
+            devart.await_children(t.id, '{token}')
         from devart.tasks t where t.id = '{message}'"),
-    ("devart_agent", "select devart.await_event(t.id, t.lease_token, 'e')
+    ("devart_agent", "select devart.await_event(t.id, '{token}', 'e')
         from devart.tasks t where t.id = '{message}'"),
     ("authenticated", "select devart.emit_event('e')"),
     // sandboxes

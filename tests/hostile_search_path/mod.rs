@@ -80,10 +80,13 @@ impl World {
     }
 
     async fn fill(&self, sql: &str) -> Result<String> {
-        let message: Option<Uuid> =
-            sqlx::query_scalar("select id from devart.tasks where title = 'by message'")
-                .fetch_optional(&self.db.owner)
-                .await?;
+        let message: Option<(Uuid, Option<Uuid>)> = sqlx::query_as(
+            "select id, devart_private.unseal_lease_token(lease_token)
+             from devart.tasks where title = 'by message'",
+        )
+        .fetch_optional(&self.db.owner)
+        .await?;
+        let (message, token) = message.unwrap_or_default();
         let pull_request = json!({
             "action": "opened", "number": 1,
             "pull_request": {
@@ -100,7 +103,8 @@ impl World {
                 &self.person.id().unwrap_or_default().to_string(),
             )
             .replace("{third}", &self.third.id().unwrap_or_default().to_string())
-            .replace("{message}", &message.unwrap_or_default().to_string())
+            .replace("{message}", &message.to_string())
+            .replace("{token}", &token.unwrap_or_default().to_string())
             .replace("{pull_request}", &pull_request.to_string()))
     }
 

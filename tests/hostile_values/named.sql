@@ -9,7 +9,8 @@ with named (kind, thing) as (
     from devart.charges c where c.kind = 'settle'
     union all
     select 'hold', jsonb_build_object(
-        'hold_id', h.id, 'task_id', t.id, 'lease_token', t.lease_token)
+        'hold_id', h.id, 'task_id', t.id,
+        'lease_token', devart_private.unseal_lease_token(t.lease_token))
     from devart.holds h left join devart.tasks t on t.id = h.task_id
     union all
     select 'budget', jsonb_build_object('id', b.id) from devart.budgets b
@@ -30,12 +31,14 @@ with named (kind, thing) as (
     from devart.tasks t where t.title like any (array['victim %', 'cancelled %'])
     union all
     select 'leased task', jsonb_build_object(
-        'id', t.id, 'task_id', t.id, 'lease_token', t.lease_token, 'agent_id', t.agent_id)
+        'id', t.id, 'task_id', t.id, 'agent_id', t.agent_id,
+        'lease_token', devart_private.unseal_lease_token(t.lease_token))
     from devart.tasks t where t.status = 'IN_PROGRESS'
     union all
     select case s.status when 'ASKED' then 'asked step' else 'step' end,
         jsonb_build_object(
-            'id', s.task_id, 'key', s.key, 'lease_token', t.lease_token, 'hold_id', h.id)
+            'id', s.task_id, 'key', s.key, 'hold_id', h.id,
+            'lease_token', devart_private.unseal_lease_token(t.lease_token))
     from devart.task_steps s
     join devart.tasks t on t.id = s.task_id
     left join devart.holds h on h.task_id = t.id
@@ -43,7 +46,8 @@ with named (kind, thing) as (
     select case a.status when 'PENDING' then 'approval' else 'approved action' end,
         jsonb_build_object(
             'id', a.id, 'digest', encode(a.digest, 'hex'), 'key', a.key, 'task_id', t.id,
-            'lease_token', t.lease_token, 'action', convert_from(a.action, 'UTF8'))
+            'lease_token', devart_private.unseal_lease_token(t.lease_token),
+            'action', convert_from(a.action, 'UTF8'))
     from devart.approvals a join devart.tasks t on t.id = a.subject_id
     union all
     select 'sandbox', jsonb_build_object('id', s.id) from devart.agent_sandboxes s

@@ -19,7 +19,7 @@ select (devart.create_task('failed ' || n)).id from generate_series(1, 20) n;
 update devart.tasks t set status = 'FAILED', finished_at = now() where t.title like 'failed %';
 
 -- What the agent has in hand
-select devart.begin_step(t.id, t.lease_token, 'saved')
+select devart.begin_step(t.id, devart_private.unseal_lease_token(t.lease_token), 'saved')
 from devart.tasks t where t.status = 'IN_PROGRESS';
 insert into devart.task_steps (task_id, key, effect, status, attempt)
 select t.id, 'asked', 'once', 'ASKED', t.attempt

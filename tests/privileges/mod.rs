@@ -86,7 +86,8 @@ impl World {
              insert into devart_private.embeddings (input_sha256, model, embedding)
              select sha256('asked'), embedding_model, embedding
              from devart.knowledge_base where embedding is not null;
-             select devart.begin_step(id, lease_token, 'saved') from devart.tasks where title = 'own';
+             select devart.begin_step(id, devart_private.unseal_lease_token(lease_token), 'saved')
+             from devart.tasks where title = 'own';
              -- Begun by an attempt before: no task waits while a step of this one runs.
              update devart.task_steps set attempt = 0;
              insert into devart.task_steps (task_id, key, effect, status, attempt)
@@ -436,6 +437,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "agent_may_listen",
         "agent_may_take_from",
         "ask_for_sign_up",
+        "attempt_under",
         "authenticate_agent_key",
         "authenticate_password_hash",
         "authenticate_service_key",

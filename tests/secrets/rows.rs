@@ -8,8 +8,7 @@ use sqlx::{Connection, PgConnection};
 use super::world::World;
 use crate::support::{Caller, sqlstate};
 
-/// What the session may select from, and which columns. That of a task's lease token is left out:
-/// tests/task_tokens.rs tries that nobody who reads it there can use it.
+/// What the session may select from, and which columns.
 const READABLE: &str = "
     select format('%I.%I', n.nspname, c.relname),
         string_agg(format('%I', a.attname), ', ' order by a.attnum)
@@ -19,7 +18,6 @@ const READABLE: &str = "
     where (c.relkind = 'v' or c.relkind in ('r', 'p', 'm', 'f') and n.nspname <> 'pg_catalog')
       and n.nspname <> 'information_schema' and has_schema_privilege(n.oid, 'usage')
       and has_column_privilege(c.oid, a.attnum, 'select')
-      and (n.nspname, c.relname, a.attname) <> ('devart', 'tasks', 'lease_token')
     group by 1";
 
 async fn sessions(world: &World) -> Result<Vec<(&'static str, PgConnection)>> {

@@ -79,14 +79,20 @@ impl World {
         run_sql(&mut db.session().await?, things.to_owned()).await?;
         let model = service(&db.owner, "model", "10").await?;
         sqlx::query(
-            "select devart.reserve_charge($1, 1, task_id => t.id, lease_token => t.lease_token)
+            "select devart.reserve_charge($1, 1, task_id => t.id,
+                 lease_token => devart_private.unseal_lease_token(t.lease_token))
              from devart.tasks t where t.status = 'IN_PROGRESS'",
         )
         .bind(model)
         .execute(&db.owner)
         .await?;
         secrets.add_stored(&db).await?;
-        for column in ["key_sha256", "token_sha256", "encrypted_password"] {
+        for column in [
+            "key_sha256",
+            "token_sha256",
+            "encrypted_password",
+            "lease_key.secret",
+        ] {
             ensure!(secrets.has(column), "nothing is stored in {column}");
         }
         Ok(Self {

@@ -18,6 +18,8 @@ const STORED: &str = "
     where a.attnum > 0 and not a.attisdropped
       and a.attname ~ '(sha256|_hash|password|sealed|secret|lease_token)$'";
 
+const UNSEALED: &str = "devart_private.unseal_lease_token(lease_token)";
+
 /// Members of answers to changes that show something new, once, to who made it.
 const NEW: [&str; 3] = ["api_key", "access_token", "refresh_token"];
 
@@ -41,8 +43,13 @@ impl Secrets {
     pub async fn add_stored(&mut self, db: &Database) -> Result<()> {
         let columns: Vec<(String, String)> = sqlx::query_as(STORED).fetch_all(&db.owner).await?;
         for (table, column) in columns {
+            let value = match (table.as_str(), column.as_str()) {
+                // It is sealed, as in the row of its task.
+                ("devart_private.sandbox_identities", "lease_token") => UNSEALED,
+                _ => &column,
+            };
             let values =
-                format!("select {column}::text from {table} where length({column}::text) > 10");
+                format!("select {value}::text from {table} where length({value}::text) > 10");
             let values = sqlx::query_scalar::<_, String>(sqlx::AssertSqlSafe(values));
             for value in values.fetch_all(&db.owner).await? {
                 let value = value.trim_start_matches("\\x");

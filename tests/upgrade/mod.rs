@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 
 use crate::support::queue::claim;
 use crate::support::wait::eventually;
-use crate::support::{Database, snapshot};
+use crate::support::{Database, run_sql, snapshot};
 
 /// Rows that 0.1.0 took; some of them are refused now.
 const ROWS: &str = include_str!("rows.sql");
@@ -39,6 +39,25 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
     assert_eq!(title(&db, claimed.task_id).await?, "waits");
     assert_eq!(status(&db, "too deep").await?, "FAILED");
     assert_eq!(status(&db, "depends").await?, "BLOCKED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_agent_at_work_goes_on_with_the_lease_token_that_it_has() -> Result<()> {
+    const TOKEN: &str = "01900000-0000-7000-8000-0000000000ff";
+    let db = Database::empty().await?;
+    let mut session = db.session().await?;
+    install(&mut session, "0.2.0").await?;
+    let at_work = format!(
+        "set session_replication_role = replica;
+         insert into devart.tasks (title, priority, lane_id, status, lease_token, lease_expires_at)
+         values ('at work', 'LOW', 1, 'IN_PROGRESS', '{TOKEN}', now() + interval '1 hour')"
+    );
+    run_sql(&mut session, at_work).await?;
+    migrate(&db.url()).await?;
+    let complete = format!("select devart.complete_task(id, '{TOKEN}') from devart.tasks");
+    run_sql(&mut db.session().await?, complete).await?;
+    assert_eq!(status(&db, "at work").await?, "DONE");
     Ok(())
 }
 

@@ -4,7 +4,10 @@
 -- alive for ever.
 with listed as (
     select case when $2 ? 'lease_tokens'
-        then array(select jsonb_array_elements_text($2 -> 'lease_tokens')::uuid) end as tokens
+        then array(
+            select devart_private.seal_lease_token(token::uuid)
+            from jsonb_array_elements_text($2 -> 'lease_tokens') token)
+        end as tokens
 ),
 -- By id, as a batch that the agent completes meanwhile locks them.
 held as (

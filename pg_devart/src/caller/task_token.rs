@@ -10,6 +10,7 @@ use super::claims::TaskLease;
 use crate::error::Error;
 use crate::pg::index::{Found, Index, Key};
 use crate::pg::{clock, labels, spi};
+use crate::tasks::lease_token;
 
 const TASKS: Index = Index {
     schema: c"devart",
@@ -22,15 +23,17 @@ const TASKS: Index = Index {
 /// # Errors
 /// [`Error::Forbidden`].
 pub fn check(agent_id: Uuid, lease: &TaskLease) -> Result<(), Error> {
+    let sealed = lease_token::seal(lease.lease_token);
     let is_current = |task: &Found| {
         let expires_at: Option<TimestampWithTimeZone> = task.get(c"lease_expires_at");
         is_in_progress(task)
             && task.get(c"agent_id") == Some(agent_id)
-            && task.get(c"lease_token") == Some(lease.lease_token)
+            && task.get(c"lease_token") == Some(sealed)
             && expires_at.is_some_and(|at| i64::from(at) > clock::now_us())
     };
-    let found =
-        spi::connect(|session| TASKS.first(session, &[Key::equals(lease.task_id)], is_current));
+    let found = spi::connect(|session| {
+        TASKS.first_by_now(session, &[Key::equals(lease.task_id)], is_current)
+    });
     match found {
         Some(true) => Ok(()),
         _ => Err(Error::Forbidden(

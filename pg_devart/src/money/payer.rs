@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 use crate::stops::Work;
+use crate::tasks::lease_token;
 
 statement!(
     TASK,
@@ -133,7 +134,8 @@ fn check_lease(task: Option<&Row>, lease_token: Option<Uuid>) -> Result<(), Erro
     let Some(lease_token) = lease_token else {
         return Ok(());
     };
-    let is_current = task.is_some_and(|task| task.required(4) && task.get(3) == Some(lease_token));
+    let sealed = lease_token::seal(lease_token);
+    let is_current = task.is_some_and(|task| task.required(4) && task.get(3) == Some(sealed));
     let lost = || Error::lease_lost("is not the current lease of the task");
     is_current.then_some(()).ok_or_else(lost)
 }

@@ -4,8 +4,8 @@
 with held as materialized (
     select t.id, t.lease_expires_at
     from devart.tasks t
-    where t.id = $1 and t.lease_token = $2 and t.status = 'IN_PROGRESS'
-      and ($3 is null or t.agent_id = $3)
+    where t.id = $1 and t.lease_token = devart_private.seal_lease_token($2)
+      and t.status = 'IN_PROGRESS' and ($3 is null or t.agent_id = $3)
     for no key update
 ), extended as (
     update devart.tasks t set lease_expires_at = now() + make_interval(secs => $4)

@@ -1,7 +1,7 @@
 -- Gives the picked tasks $1 to agent $2 with a lease of $3 seconds; returns claimed_columns.sql.
 -- They are TODO and locked (tasks/queue.rs).
--- $4: null, or the key that the lease tokens are made from, so that claim_replay.sql finds them
--- again.
+-- $4: null, or the key that the sealed lease tokens (lease_token.rs) are made from, so that
+-- claim_replay.sql finds them again.
 -- A task that costs money gets its lease but stays TODO: it is started when its money is set aside
 -- (money/claim.rs).
 update devart.tasks t

@@ -3,8 +3,8 @@
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::prelude::*;
 
-use super::trust;
 use super::worker::Worker;
+use super::{lease_token, trust};
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::Session;
 use crate::row_reader::RowReader;
@@ -48,7 +48,7 @@ pub struct Claimed {
     priority: String,
     payload: RawJsonb,
     pub attempt: i32,
-    lease_token: Uuid,
+    sealed_token: Uuid,
     lease_expires_at: TimestampWithTimeZone,
     service_id: Option<Uuid>,
     workflow_run_id: Option<Uuid>,
@@ -67,7 +67,7 @@ impl Claimed {
             priority: columns.required(),
             payload: columns.required(),
             attempt: columns.required(),
-            lease_token: columns.required(),
+            sealed_token: columns.required(),
             lease_expires_at: columns.required(),
             service_id: columns.optional(),
             workflow_run_id: columns.optional(),
@@ -96,7 +96,7 @@ impl Claimed {
             self.priority,
             self.payload,
             self.attempt,
-            self.lease_token,
+            lease_token::unseal(self.sealed_token),
             self.lease_expires_at,
             self.service_id,
             self.workflow_run_id,

@@ -8,6 +8,6 @@ set status = 'DONE',
     finished_at = coalesce(t.finished_at, now()),
     lease_expires_at = null
 from finished f
-where t.id = f.task_id and t.lease_token = f.lease_token and t.status in ('IN_PROGRESS', 'DONE')
-  and ($4 is null or t.agent_id = $4)
+where t.id = f.task_id and t.lease_token = devart_private.seal_lease_token(f.lease_token)
+  and t.status in ('IN_PROGRESS', 'DONE') and ($4 is null or t.agent_id = $4)
 returning

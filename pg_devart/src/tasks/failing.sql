@@ -2,6 +2,6 @@
 -- given.
 select t.retry_count, t.max_retries
 from devart.tasks t
-where t.id = $1 and t.lease_token = $2 and t.status = 'IN_PROGRESS'
-  and ($3 is null or t.agent_id = $3)
+where t.id = $1 and t.lease_token = devart_private.seal_lease_token($2)
+  and t.status = 'IN_PROGRESS' and ($3 is null or t.agent_id = $3)
 for no key update of t

@@ -12,8 +12,8 @@ use crate::pg::spi::{self, Session, statement};
 statement!(
     LOCK,
     "select t.attempt from devart.tasks t
-     where t.id = $1 and t.lease_token = $2 and t.status = 'IN_PROGRESS'
-       and ($3 is null or t.agent_id = $3)
+     where t.id = $1 and t.lease_token = devart_private.seal_lease_token($2)
+       and t.status = 'IN_PROGRESS' and ($3 is null or t.agent_id = $3)
      for no key update",
     [UUIDOID, UUIDOID, UUIDOID]
 );

@@ -31,4 +31,5 @@ mod worker;
 
 pub mod fence;
 pub mod lease_refusal;
+pub mod lease_token;
 pub mod trust;

@@ -8,4 +8,5 @@ set status = 'IN_PROGRESS', lease_token = gen_random_uuid(),
     lease_expires_at = now() + interval '1 day', attempt = 1
 where status = 'TODO';
 insert into bare.in_hand
-select row_number() over (), id, lease_token from devart.tasks where status = 'IN_PROGRESS';
+select row_number() over (), id, devart_private.unseal_lease_token(lease_token)
+from devart.tasks where status = 'IN_PROGRESS';

@@ -46,10 +46,7 @@ const RELEASE: &str = "
 const DECLINE: &str = "
     select $1::uuid as task_id, status, run_at from devart.decline_task($1, $2, $3, $4)";
 
-const ATTEMPT: &str = "
-    select attempt from devart.tasks
-    where id = $1 and lease_token = $2 and status = 'IN_PROGRESS'
-      and agent_id = devart.my_agent_id() and lease_expires_at > now()";
+const ATTEMPT: &str = "select devart_private.attempt_under($1, $2, $3)";
 
 const HEARTBEAT: &str = "select devart_private.agent_heartbeat_as($1, $2, detail => $3)";
 
@@ -66,14 +63,15 @@ pub async fn claim(
         .await
 }
 
-/// Which attempt at the task the calling agent makes under this lease; none when it has no such
-/// lease.
+/// Which attempt at the task the agent makes under this lease; none when it has no such lease.
 pub async fn attempt_under(
-    db: &mut PgConnection,
+    db: OneTrip<'_>,
+    agent_id: Uuid,
     task_id: Uuid,
     lease_token: Uuid,
 ) -> sqlx::Result<Option<i32>> {
     sqlx::query_scalar(ATTEMPT)
+        .bind(agent_id)
         .bind(task_id)
         .bind(lease_token)
         .fetch_optional(db)

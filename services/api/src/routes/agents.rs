@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use devart_kit::auth::{AGENT_TOKEN_LIFETIME, Identity, TaskLease};
+use devart_kit::db::OneTrip;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
@@ -177,7 +178,7 @@ async fn token(
         return Err(ApiError::forbidden(detail));
     };
     let lease = match request.task_id.zip(request.lease_token) {
-        Some((task_id, lease_token)) => Some(lease(&session, task_id, lease_token).await?),
+        Some((task_id, lease_token)) => Some(lease(&session, *id, task_id, lease_token).await?),
         None => None,
     };
     Ok(Json(AgentToken {
@@ -188,9 +189,14 @@ async fn token(
     }))
 }
 
-async fn lease(session: &Session, task_id: Uuid, lease_token: Uuid) -> ApiResult<TaskLease> {
-    let mut db = session.begin().await?;
-    let attempt = data::claims::attempt_under(&mut db, task_id, lease_token).await?;
+async fn lease(
+    session: &Session,
+    agent_id: Uuid,
+    task_id: Uuid,
+    lease_token: Uuid,
+) -> ApiResult<TaskLease> {
+    let db = OneTrip::Alone(&session.pool);
+    let attempt = data::claims::attempt_under(db, agent_id, task_id, lease_token).await?;
     let lost = || {
         let detail = "lease_token is not the current lease of a task of yours";
         ApiError::new(StatusCode::CONFLICT, "lease_lost", detail).with_field("lease_token")
