@@ -1,12 +1,14 @@
-//! Each way out that `devart doctor` prints about an installation leads out. (What it says about
-//! packages, pgvector and the extension is `devart setup`, with which `make test` begins.)
+//! Each way out that `devart doctor` prints about an installation leads out. (About the
+//! machine: doctor_of_machine.rs.)
 
+use std::collections::HashMap;
 use std::env;
 use std::net::TcpListener;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use devart_cli::ports;
+use devart_cli::stand_in::{github, mail, telegram};
 
 use super::{Clone, text};
 use crate::support::wait::within;
@@ -16,15 +18,14 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// What is wrong, and what is to be done about it.
 #[derive(Debug)]
-struct Finding {
-    what: String,
+pub(super) struct Finding {
+    pub what: String,
     mend: String,
 }
 
-impl Clone {
-    /// What doctor says of a thing that is not well; none when it is.
-    fn finding(&self, thing: &str, before: &str) -> Result<Option<Finding>> {
-        let said = text(&self.shell(&format!("{before}\ndevart doctor"))?);
+impl Finding {
+    /// What doctor has said of a thing that is not well; none when it is.
+    pub fn of(thing: &str, said: &str) -> Result<Option<Self>> {
         let mut lines = said.lines();
         let word = |line: &str, at: usize| line.split_whitespace().nth(at).map(str::to_owned);
         let is_about = |line: &&str| {
@@ -45,21 +46,39 @@ impl Clone {
         };
         let next = lines.next().context("no way out")?;
         let (_, mend) = next.split_once(": ").context("no way out")?;
-        Ok(Some(Finding {
+        Ok(Some(Self {
             what: what.to_owned(),
             mend: mend.trim().to_owned(),
         }))
     }
 
-    /// Waits until doctor finds it, then does what it says, up to the remark in brackets. Gives what
-    /// was found.
-    async fn mend(&self, thing: &str, change: impl Fn(&str) -> String) -> Result<Finding> {
-        let found = within(PATIENCE, &format!("{thing} is found"), async || {
-            // While servers start again, doctor may not see it yet.
-            self.finding(thing, "").ok().flatten()
-        })
-        .await;
-        let command = found.mend.split("    (").next().unwrap_or_default();
+    /// The way out, up to the remark in brackets.
+    pub fn command(&self) -> &str {
+        self.mend.split("    (").next().unwrap_or_default()
+    }
+}
+
+impl Clone {
+    /// What doctor says of a thing in the shell that `before` leaves.
+    pub(super) fn finding(&self, thing: &str, before: &str) -> Result<Option<Finding>> {
+        let said = text(&self.shell(&format!("{before}\ndevart doctor"))?);
+        Finding::of(thing, &said)
+    }
+
+    /// Waits until doctor finds it: while servers start again, it may not see it yet.
+    async fn found(&self, thing: &str) -> Finding {
+        let look = async || self.finding(thing, "").ok().flatten();
+        within(PATIENCE, &format!("{thing} is found"), look).await
+    }
+
+    /// Waits until doctor finds it, then does what it says. Gives what was found.
+    pub(super) async fn mend(
+        &self,
+        thing: &str,
+        change: impl Fn(&str) -> String,
+    ) -> Result<Finding> {
+        let found = self.found(thing).await;
+        let command = found.command();
         self.must(&change(command))
             .with_context(|| format!("{found:?}"))?;
         let left = self.finding(thing, "")?;
@@ -68,11 +87,12 @@ impl Clone {
     }
 }
 
-fn as_printed(command: &str) -> String {
+pub(super) fn as_printed(command: &str) -> String {
     command.to_owned()
 }
 
-#[tokio::test]
+// The servers that play the outside answer while a command is waited for.
+#[tokio::test(flavor = "multi_thread")]
 async fn each_way_out_that_doctor_prints_leads_out() -> Result<()> {
     let clone = Clone::make(0o755)?;
     let ports = super::free_ports()?;
@@ -101,7 +121,65 @@ async fn each_way_out_that_doctor_prints_leads_out() -> Result<()> {
     let left = clone.finding("packages", &then)?;
     assert!(left.is_none(), "{then} did not help: {left:?}");
     clone.must("devart doctor && devart status")?;
+    sandboxes_are_forbidden(&clone).await?;
+    stand_ins_take_all(&clone).await
+}
+
+/// No command lifts that: the way out says why it is so.
+async fn sandboxes_are_forbidden(clone: &Clone) -> Result<()> {
+    if clone.finding("walls", "")?.is_none() {
+        clone.must(
+            r#"cp .devart/bin/devart-sandbox .devart/bin/real
+               printf '#!/bin/sh\nexec bwrap %s -- "$(dirname "$0")/real"\n' \
+                   '--unshare-user --disable-userns --dev-bind / / --die-with-parent' \
+                   > programs/devart-sandbox
+               devart up"#,
+        )?;
+    }
+    let found = clone.found("walls").await;
+    let log = clone.must(found.command())?;
+    ensure!(log.contains("this machine can make none"), "{log}");
     Ok(())
+}
+
+/// Servers on this machine play the systems outside.
+async fn stand_ins_take_all(clone: &Clone) -> Result<()> {
+    let (telegram, github) = (
+        telegram::StandIn::start().await?,
+        github::StandIn::start().await?,
+    );
+    let mail = mail::StandIn::start().await?;
+    let values = HashMap::from([
+        ("TELEGRAM_BOT_TOKEN", "123456:token-of-the-tests".to_owned()),
+        ("TELEGRAM_CHAT_ID", "1".to_owned()),
+        ("GITHUB_APP_ID", "1".to_owned()),
+        ("GITHUB_APP_PRIVATE_KEY", github::private_key()),
+        ("SMTP_URL", mail.url()),
+        ("MAIL_FROM", "devart@example.org".to_owned()),
+    ]);
+    let (telegram, github) = (telegram.url(), github.url());
+    let mut chosen = format!("TELEGRAM_API_URL={telegram}\nGITHUB_API_URL={github}\n");
+    for name in clone.settings_asked_for()? {
+        let value = values.get(name.as_str()).context(name.clone())?;
+        chosen += &format!("{name}={value}\n");
+    }
+    std::fs::write(clone.path(".env"), chosen)?;
+    clone.must("devart up")?;
+    assert_eq!(clone.settings_asked_for()?, Vec::<String>::new());
+    Ok(())
+}
+
+impl Clone {
+    /// What is to be written into `.env` before `devart up`, as doctor says.
+    fn settings_asked_for(&self) -> Result<Vec<String>> {
+        let said = self.must("devart doctor")?;
+        let ways = said.split("devart up    (after writing ").skip(1);
+        let lists = ways.filter_map(|way| Some(way.split_once(" into .env)")?.0));
+        Ok(lists
+            .flat_map(|list| list.split(" and "))
+            .map(str::to_owned)
+            .collect())
+    }
 }
 
 async fn supervisor_is_killed(clone: &Clone) -> Result<()> {

@@ -7,6 +7,7 @@ mod arguments;
 mod copies;
 mod demo;
 mod doctor;
+mod doctor_of_machine;
 mod life;
 
 use std::fs::Permissions;

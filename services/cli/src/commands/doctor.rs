@@ -1,7 +1,8 @@
 //! `devart doctor`: what is wrong, and the command that mends it.
 //!
-//! What follows `mend:` is a command for a shell, up to a remark in brackets. `tests/installation`
-//! breaks an installation in each of these ways and does what is printed.
+//! What follows `mend:` is a command for a shell, up to a remark in brackets. Each of these
+//! commands is run by `tests/installation/doctor.rs` or `doctor_of_machine.rs`, on what they have
+//! broken.
 
 use anyhow::{Result, bail};
 use devart_kit::strong_secret::require_signing_secret;
@@ -135,7 +136,10 @@ fn machine(layout: &Layout) -> Vec<Check> {
 }
 
 fn disk_space(layout: &Layout) -> Finding {
-    let cache = cache_dir().unwrap_or_default();
+    let cache = match cache_dir() {
+        Ok(cache) => cache,
+        Err(error) => return bad(format!("{error:#}"), "export HOME=~"),
+    };
     for path in [layout.state_dir(), cache] {
         match disk::free_mib(&path) {
             Ok(free) if free < LITTLE_MIB => {
@@ -145,7 +149,7 @@ fn disk_space(layout: &Layout) -> Finding {
                 );
             }
             Ok(_) => {}
-            Err(error) => return bad(format!("{error:#}"), "df -h    (shows the disks)"),
+            Err(error) => return Good(format!("not known: {error:#}")),
         }
     }
     Good("enough".into())
@@ -169,7 +173,10 @@ fn installed_packages(choice: &Choice, postgres: &Postgres) -> Finding {
                 missing.join(" ")
             ),
         ),
-        Err(error) => bad(format!("{error:#}"), "dpkg --configure -a"),
+        Err(error) => bad(
+            format!("{error:#}"),
+            "export PATH=$PATH:/usr/bin    (devart sets itself up on Debian only)",
+        ),
     }
 }
 
@@ -351,7 +358,7 @@ async fn database(layout: &Layout) -> Vec<Check> {
         what: "preload",
         finding: preloaded(&mut connection)
             .await
-            .unwrap_or_else(|error| bad(format!("{error:#}"), "devart logs postgres")),
+            .unwrap_or_else(|error| bad(format!("{error:#}"), way_out("postgres", &error))),
     };
     let newcomers = Check {
         what: "newcomers",
