@@ -183,6 +183,20 @@ async fn there_is_one_check_however_often_it_is_asked_for() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_check_that_github_does_not_list_yet_is_not_made_again() -> Result<()> {
+    let world = World::create().await?;
+    world.github.let_lists_lag();
+    let _bridge = world.bridge().await?;
+    for conclusion in [None, Some("success")] {
+        world.check(conclusion).await?;
+    }
+    world.until_all_is_told(0).await;
+    assert_eq!(world.seen()["checks"][0]["conclusion"], "success");
+    assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_check_that_github_keeps_ended_lets_nobody_merge_while_it_is_done_again() -> Result<()> {
     for is_refused in [false, true] {
         let world = World::create().await?;

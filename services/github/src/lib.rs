@@ -16,6 +16,7 @@ mod diff;
 mod files;
 mod github;
 mod health;
+mod just_made;
 mod limit;
 mod markdown;
 mod pull;

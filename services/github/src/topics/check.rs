@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::{Bridge, patiently};
 use crate::access::Access;
 use crate::github::{Github, Identity};
+use crate::just_made::JustMade;
 use crate::markdown::{self, LONGEST, short};
 use crate::refusal::Refusal;
 use crate::repository::Repository;
@@ -28,7 +29,17 @@ const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'~');
 
-pub struct Checks(pub Arc<Bridge>);
+pub struct Checks {
+    bridge: Arc<Bridge>,
+    made: JustMade,
+}
+
+impl Checks {
+    pub fn new(bridge: Arc<Bridge>) -> Self {
+        let made = JustMade::default();
+        Self { bridge, made }
+    }
+}
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct Check {
@@ -92,31 +103,42 @@ impl OutboxHandler for Checks {
 
     async fn handle(&self, delivery: Delivery<Check>) -> Result<(), HandlerError> {
         let check = delivery.message;
-        let Some(github) = self.0.github(|| check.to_string()) else {
+        let Some(github) = self.bridge.github(|| check.to_string()) else {
             return Ok(());
         };
-        patiently(|| check.tell(github)).await
+        patiently(|| check.tell(github, &self.made)).await
     }
 }
 
 impl Check {
-    async fn tell(&self, github: &Github) -> Result<(), Refusal> {
+    async fn tell(&self, github: &Github, made: &JustMade) -> Result<(), Refusal> {
         let access = github.access(&self.repository, self.installation_id);
         let access = access.await?;
         match github.identity {
-            Identity::App(id) => self.show(&access, id).await,
+            Identity::App(id) => self.show(&access, id, made).await,
             Identity::Token => self.show_as_status(&access).await,
         }
     }
 
-    async fn show(&self, access: &Access, app: u64) -> Result<(), Refusal> {
-        if let Some(known) = self.find(access, app).await? {
+    async fn show(&self, access: &Access, app: u64, made: &JustMade) -> Result<(), Refusal> {
+        let name = format!("{}@{}/{}", self.repository, self.head_sha, self.kind);
+        let known = match (self.find(access, app).await?, made.id_of(&name)) {
+            (None, Some(id)) => Some(access.get(&self.path_of(id)).await?),
+            (listed, _) => listed,
+        };
+        if let Some(known) = known {
             return self.update(access, &known).await;
         }
         let mut body = self.check_run();
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);
-        access.change(Method::POST, &path, &body).await
+        let answer = access.in_turn(Method::POST, &path, Some(&body)).await?;
+        made.note(name, answer.json::<CheckRun>()?.id);
+        Ok(())
+    }
+
+    fn path_of(&self, id: u64) -> String {
+        format!("/repos/{}/check-runs/{id}", self.repository)
     }
 
     /// Changes one into this. GitHub says that whoever is asked for a check once more updates the
@@ -134,8 +156,7 @@ impl Check {
 
     /// That GitHub answers well and shows something else is a refusal, too.
     async fn put_on(&self, access: &Access, known: &CheckRun) -> Result<(), Refusal> {
-        let path = format!("/repos/{}/check-runs/{}", self.repository, known.id);
-        let body = self.check_run();
+        let (path, body) = (self.path_of(known.id), self.check_run());
         let answer = access.in_turn(Method::PATCH, &path, Some(&body)).await?;
         if known.has_ended() && !self.is_shown_by(&answer.json()?) {
             let words = format!("GitHub keeps check run {} as it has ended", known.id);

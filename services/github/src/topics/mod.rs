@@ -40,7 +40,7 @@ pub async fn deliver(bridge: &Arc<Bridge>, sidecar: &Sidecar) -> anyhow::Result<
     let bridge = || Arc::clone(bridge);
     tokio::try_join!(
         sidecar.deliver(diff::Diffs(bridge())),
-        sidecar.deliver(check::Checks(bridge())),
+        sidecar.deliver(check::Checks::new(bridge())),
         sidecar.deliver(comment::Comments(bridge())),
         sidecar.deliver(review::Reviews(bridge())),
         sidecar.deliver(redelivery::Redeliveries(bridge())),

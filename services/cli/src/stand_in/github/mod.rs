@@ -186,6 +186,11 @@ impl StandIn {
         lock(&self.book.world).keeps_ended_checks = true;
     }
 
+    /// From now on a check run is only found by its id, as one may be that was just made.
+    pub fn let_lists_lag(&self) {
+        lock(&self.book.world).lists_lag = true;
+    }
+
     /// An event that devart has not heard about; gives the number of the attempt.
     pub fn fail_to_deliver(&self, guid: &str) -> u64 {
         lock(&self.book.world).delivered(guid, "Service Unavailable", 503)

@@ -49,6 +49,8 @@ pub struct World {
     pub readers: Vec<String>,
     /// Whether a check run that has ended stays ended, whatever it is told.
     pub keeps_ended_checks: bool,
+    /// Whether lists have no check runs yet.
+    pub lists_lag: bool,
     /// What people would notice now.
     pub news: Option<String>,
     last_id: u64,
@@ -157,6 +159,7 @@ impl World {
             }
             ("PATCH", ["issues", "comments", id]) => self.edit(repository, id, asked),
             ("GET", ["commits", sha, "check-runs"]) => self.list_checks(repository, sha, asked),
+            ("GET", ["check-runs", id]) => self.one_check(repository, id),
             ("POST", ["check-runs"]) => self.check(repository, None, asked),
             ("PATCH", ["check-runs", id]) => self.check(repository, id.parse().ok(), asked),
             ("POST", ["statuses", sha]) => self.status(repository, sha, asked),
@@ -238,7 +241,7 @@ impl World {
     fn list_checks(&self, repository: &str, sha: &str, asked: &Asked) -> Reply {
         let name = asked.parameter("check_name");
         let checks = self.checks.get(repository).into_iter().flatten();
-        let checks = checks.filter(|it| !it.is_status && it.head_sha == sha);
+        let checks = checks.filter(|it| !self.lists_lag && !it.is_status && it.head_sha == sha);
         let checks = checks.filter(|it| name.as_ref().is_none_or(|name| it.name == *name));
         let checks = latest(checks.collect()).into_iter();
         let checks: Vec<Value> = checks.map(|it| it.json(repository)).collect();
@@ -246,6 +249,14 @@ impl World {
             200,
             json!({"total_count": checks.len(), "check_runs": checks}),
         )
+    }
+
+    fn one_check(&self, repository: &str, id: &str) -> Reply {
+        let mut checks = self.checks.get(repository).into_iter().flatten();
+        match checks.find(|it| it.id.to_string() == id) {
+            Some(check) => Reply::new(200, check.json(repository)),
+            None => Reply::refusal(404, "Not Found"),
+        }
     }
 
     /// Makes one, or changes the one with this id.
