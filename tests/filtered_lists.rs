@@ -31,6 +31,11 @@ const FILL: &str = "
             else '00000000-0000-0000-0000-00000000000c' end)::uuid,
         devart.uuid_v7(), 'settle', n
     from generate_series(1, 5000) n;
+    -- Of the day before, and written last: by their ids they would be the newest.
+    insert into devart.charges (service_id, window_id, kind, amount_usd, created_at)
+    select '00000000-0000-0000-0000-00000000000c', devart.uuid_v7(), 'settle', 10000 + n,
+        now() - interval '1 day' - make_interval(secs => n / 1e6)
+    from generate_series(1, 3) n;
     insert into devart.workflow_runs (workflow_id, status)
     select (case when s = 'FAILED' then '00000000-0000-0000-0000-00000000000d'
             else '00000000-0000-0000-0000-00000000000e' end)::uuid, s
@@ -89,6 +94,15 @@ async fn a_list_has_all_that_its_filter_lets_through_newest_first() -> Result<()
     let charged = "/api/charges?service_id=00000000-0000-0000-0000-00000000000b&since=2020-01-01";
     let amounts = elements(&viewer, charged, "amount_usd").await?;
     assert_eq!(amounts, [3.0, 2.0, 1.0]);
+    let day =
+        "select to_char((max(created_at) - interval '1 day') at time zone 'UTC', 'YYYY-MM-DD')
+               from devart.charges";
+    let day: String = sqlx::query_scalar(day).fetch_one(&db.owner).await?;
+    for of in ["", "&service_id=00000000-0000-0000-0000-00000000000c"] {
+        let path = format!("/api/charges?since={day}&until={day}{of}");
+        let amounts = elements(&viewer, &path, "amount_usd").await?;
+        assert_eq!(amounts, [10_001.0, 10_002.0, 10_003.0], "{path}");
+    }
     // An agent sees itself.
     let agent = db.agent(&[]).await?;
     let itself = api.agent(&agent);
@@ -129,6 +143,14 @@ async fn beside_thousands_of_others_a_few_are_looked_at() -> Result<()> {
             "charges",
             "find_charges('00000000-0000-0000-0000-00000000000c', max_rows => 20)",
         ),
+        (
+            "charges",
+            "find_charges('00000000-0000-0000-0000-00000000000c', until => now() - interval '1 hour')",
+        ),
+        (
+            "charges",
+            "find_charges('00000000-0000-0000-0000-00000000000c', since => now() + interval '1 hour')",
+        ),
     ] {
         let sql = format!(
             "select id from devart.{table} where id = any (array(select f from devart.{found} f))"
@@ -137,5 +159,10 @@ async fn beside_thousands_of_others_a_few_are_looked_at() -> Result<()> {
         let looked_at = looks_everywhere(&mut viewer, &[table, "charges_first"], &sql).await?;
         assert!(looked_at < 200, "{found}: {looked_at}");
     }
+    // Days of all services, as the API asks for them.
+    let of_days = "select id from devart.charges where created_at < now() - interval '1 hour'
+                   order by created_at desc, id desc limit 51";
+    let looked_at = looks_everywhere(&mut viewer, &["charges", "charges_first"], of_days).await?;
+    assert!(looked_at < 200, "{looked_at}");
     Ok(())
 }

@@ -1,7 +1,8 @@
 -- The ledger as a list, through an index (240_task_lists.sql: why by a function).
 
 -- Ids of the charges of a service that the caller may see, newest first: at most max_rows (1 to
--- 1000), of those before an id. What is null is not asked for. Operators see all.
+-- 1000), of those that come after the charge `before` in this list. What is null is not asked for.
+-- Operators see all.
 -- Errors: 22023 service_id is missing, or max_rows out of range.
 create or replace function devart.find_charges(
     service_id uuid, since timestamptz default null, until timestamptz default null,
@@ -16,22 +17,27 @@ declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
     v_sees_all boolean := devart_private.sees_all();
+    -- The list begins behind this place: a time and an id.
+    v_at timestamptz := coalesce(find_charges.until, 'infinity');
+    v_id uuid := '00000000-0000-0000-0000-000000000000';
 begin
     perform devart_private.check_max_rows(find_charges.max_rows);
     if find_charges.service_id is null then
         perform devart_private.refuse_argument('service_id', 'must be given');
     end if;
+    if find_charges.before is not null then
+        select p.at, p.id into v_at, v_id
+        from devart.charges c, lateral (values (c.created_at, c.id), (v_at, v_id)) p (at, id)
+        where c.id = find_charges.before order by p.at, p.id limit 1;
+    end if;
     return query
     select c.id from devart.charges c
-    -- A range, and both in the order: by the id alone Postgres would rather go through all charges
+    -- A list, and all in the order: by the time alone Postgres would rather go through all charges
     -- until it has met enough of this service.
-    where c.service_id >= find_charges.service_id
-      and (c.service_id, c.id) < (
-          find_charges.service_id,
-          coalesce(find_charges.before, 'ffffffff-ffff-ffff-ffff-ffffffffffff'))
+    where c.service_id = any (array[find_charges.service_id])
+      and (c.created_at, c.id) < (v_at, v_id)
+      and c.created_at between coalesce(find_charges.since, '-infinity') and v_at
       and (v_sees_all or c.agent_id = v_me or c.task_id = v_only_task)
-      and (find_charges.since is null or c.created_at >= find_charges.since)
-      and (find_charges.until is null or c.created_at < find_charges.until)
-    order by c.service_id desc, c.id desc limit find_charges.max_rows;
+    order by c.service_id desc, c.created_at desc, c.id desc limit find_charges.max_rows;
 end
 $$;

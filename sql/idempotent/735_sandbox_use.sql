@@ -194,7 +194,7 @@ begin
         select s.id from devart.agent_sandboxes s
         where (v_me is null or s.agent_id = v_me)
           and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
-          -- A range, and both in the order, as in find_charges.
+          -- A range, and both in the order: by the id alone Postgres would go through all.
           and s.status >= find_sandboxes.status
           and (s.status, s.id) < (
               find_sandboxes.status,

@@ -3,7 +3,7 @@
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::page::{Limit, Listed, Page, page};
+use super::page::{Limit, Listed, Order, Page, page};
 use crate::model::ledger::{LedgerEntry, LedgerFilter};
 
 const LIST: &str = "
@@ -15,6 +15,7 @@ const LIST: &str = "
 
 impl Listed for LedgerEntry {
     type Place = Uuid;
+    const ORDER: Order = Order::LatestFirst("devart.charges");
 
     fn place(&self) -> Uuid {
         self.id
@@ -42,7 +43,7 @@ fn through_index(
         .push(") as f (id)))");
 }
 
-/// Rows of the ledger, newest first. Each month is a table of its own: days leave others out.
+/// Rows of the ledger, newest first.
 pub async fn list(
     db: &mut PgConnection,
     filter: &LedgerFilter,

@@ -68,20 +68,35 @@ impl Limit {
     }
 }
 
-/// How a list is ordered: by a column whose values are all different.
+/// How a list is ordered: by what is different in all of its rows.
 pub enum Order {
     NewestFirst,
     OldestFirst,
     By(&'static str),
+    /// By `created_at` and then by id, of this table: for a list that days narrow.
+    LatestFirst(&'static str),
 }
 
 impl Order {
-    /// Column, how it compares with the cursor, and the direction.
-    fn sql(&self) -> (&'static str, &'static str, &'static str) {
+    /// What holds for the rows behind the cursor: the texts before and after it.
+    fn behind(&self) -> (String, &'static str) {
         match self {
-            Self::NewestFirst => ("id", "<", "desc"),
-            Self::OldestFirst => ("id", ">", "asc"),
-            Self::By(column) => (column, ">", "asc"),
+            Self::NewestFirst => ("id < ".to_owned(), ""),
+            Self::OldestFirst => ("id > ".to_owned(), ""),
+            Self::By(column) => (format!("{column} > "), ""),
+            Self::LatestFirst(table) => {
+                let place = format!("select p.created_at, p.id from {table} p where p.id = ");
+                (format!("(created_at, id) < ({place}"), " limit 1)")
+            }
+        }
+    }
+
+    fn sql(&self) -> String {
+        match self {
+            Self::NewestFirst => "id desc".to_owned(),
+            Self::OldestFirst => "id asc".to_owned(),
+            Self::By(column) => format!("{column} asc"),
+            Self::LatestFirst(_) => "created_at desc, id desc".to_owned(),
         }
     }
 }
@@ -124,14 +139,16 @@ fn after<T: Listed>(
     cursor: Option<T::Place>,
     limit: Limit,
 ) -> QueryBuilder<Postgres> {
-    let (column, comparison, direction) = T::ORDER.sql();
     if let Some(cursor) = cursor {
+        let (before, after) = T::ORDER.behind();
         query
-            .push(format_args!(" and {column} {comparison} "))
-            .push_bind(cursor);
+            .push(" and ")
+            .push(before)
+            .push_bind(cursor)
+            .push(after);
     }
     query
-        .push(format_args!(" order by {column} {direction} limit "))
+        .push(format_args!(" order by {} limit ", T::ORDER.sql()))
         .push_bind(limit.rows());
     query
 }
