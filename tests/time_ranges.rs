@@ -1,6 +1,8 @@
 //! Times and intervals that not every part of devart can reckon with are refused where they enter,
 //! and one that is inside already hides nothing else.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use sqlx::postgres::PgDatabaseError;
@@ -284,5 +286,69 @@ async fn a_time_that_no_text_can_say_hides_nothing_in_a_list() -> Result<()> {
         };
         assert_eq!(run_at, expected, "{title}");
     }
+    Ok(())
+}
+
+/// The members of a schema, with their names and all that is below them, each schema once.
+fn members<'d>(
+    document: &'d Value,
+    schema: &'d Value,
+    met: &mut BTreeSet<&'d str>,
+) -> Vec<(&'d str, &'d Value)> {
+    if let Some(reference) = schema["$ref"].as_str() {
+        let named = document
+            .pointer(&reference[1..])
+            .filter(|_| met.insert(reference));
+        return named.map_or_else(Vec::new, |named| members(document, named, met));
+    }
+    let own = schema["properties"].as_object().into_iter().flatten();
+    let mut all: Vec<_> = own.map(|(name, member)| (name.as_str(), member)).collect();
+    let choices = ["oneOf", "allOf"].map(|kind| schema[kind].as_array());
+    let below = all
+        .iter()
+        .map(|(_, member)| *member)
+        .chain(schema.get("items"));
+    let below: Vec<&Value> = below
+        .chain(choices.into_iter().flatten().flatten())
+        .collect();
+    all.extend(below.into_iter().flat_map(|it| members(document, it, met)));
+    all
+}
+
+/// Whether its range is said, if it is a time or an interval. `described`: what has the words.
+fn has_its_range(name: &str, schema: &Value, described: &Value) -> bool {
+    if ["date", "date-time"]
+        .map(Value::from)
+        .contains(&schema["format"])
+    {
+        let words = described["description"].as_str();
+        return words.is_some_and(|it| it.contains("1970-01-01"));
+    }
+    let is_interval = ["seconds", "hours", "days"]
+        .iter()
+        .any(|it| name.ends_with(it));
+    !is_interval || schema["minimum"].is_number() && schema["maximum"].is_number()
+}
+
+#[tokio::test]
+async fn the_openapi_document_has_the_range_of_each_time_and_interval_that_is_taken() -> Result<()>
+{
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let document = api.anonymous.get("/api/openapi.json").await?.expect(200);
+    let timestamp = &document["components"]["schemas"]["Timestamp"];
+    let mut taken = vec![("Timestamp", timestamp, timestamp)];
+    let mut met = BTreeSet::new();
+    let paths = document["paths"].as_object().into_iter().flatten();
+    for (_, operation) in paths.flat_map(|(_, path)| path.as_object().into_iter().flatten()) {
+        let parameters = operation["parameters"].as_array().into_iter().flatten();
+        taken.extend(parameters.map(|it| (it["name"].as_str().unwrap_or(""), &it["schema"], it)));
+        let body = &operation["requestBody"]["content"]["application/json"]["schema"];
+        let of_body = members(&document, body, &mut met).into_iter();
+        taken.extend(of_body.map(|(name, member)| (name, member, member)));
+    }
+    assert!(taken.iter().any(|(name, ..)| *name == "ttl_seconds"));
+    taken.retain(|(name, schema, described)| !has_its_range(name, schema, described));
+    assert!(taken.is_empty(), "{taken:#?}");
     Ok(())
 }

@@ -611,9 +611,9 @@ export interface paths {
                     /** @description `next_cursor` of the page before. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -660,9 +660,9 @@ export interface paths {
                     /** @description `next_cursor` of the page before. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -703,9 +703,9 @@ export interface paths {
                     /** @description `next_cursor` of the page before. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -746,9 +746,9 @@ export interface paths {
                     /** @description `next_cursor` of the page before. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -1198,10 +1198,10 @@ export interface paths {
                     cursor?: string;
                     limit?: number;
                     service_id?: string;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
                     task_id?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -1448,10 +1448,10 @@ export interface paths {
                     cursor?: string;
                     limit?: number;
                     service_id?: string;
-                    /** @description The first day, of UTC. */
+                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
                     task_id?: string;
-                    /** @description The last day, of UTC. */
+                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -7879,7 +7879,7 @@ export interface components {
             task_id?: string | null;
             /**
              * Format: int32
-             * @description How long it lasts, unless it is extended.
+             * @description How long it lasts, unless it is extended. No longer than the setting `sandbox_max_seconds`.
              * @default 3600
              */
             ttl_seconds?: number | null;
@@ -9686,7 +9686,7 @@ export interface components {
         SandboxExtension: {
             /**
              * Format: int32
-             * @description Counted from its present end.
+             * @description Counted from its present end. That stays within the setting `sandbox_max_seconds` from now.
              */
             seconds: number;
         };

@@ -36,10 +36,10 @@ impl<'de> Deserialize<'de> for Day {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct CostFilter {
-    /// The first day, of UTC.
+    /// The first day, of UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,
-    /// The last day, of UTC.
+    /// The last day, of UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
@@ -108,10 +108,10 @@ pub struct UsageFilter {
     #[serde(default = "by_service", deserialize_with = "groups")]
     #[param(value_type = Option<String>, example = "day,service")]
     pub by: Vec<UsageGroup>,
-    /// The first day, of UTC.
+    /// The first day, of UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,
-    /// The last day, of UTC.
+    /// The last day, of UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]

@@ -1,11 +1,11 @@
-//! The published JSON Schema of workflows, as the OpenAPI document has it: without ranges and
-//! defaults, for which that has types of its own.
+//! The published JSON Schema of workflows, as the OpenAPI document has it: without defaults and
+//! patterns.
 
 use serde_json::Value;
 use utoipa::openapi::schema::{ArrayItems, SchemaType};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema, Type};
 
-/// What a part of the schema says of types, names and descriptions.
+/// What a part of the schema says of types, names, ranges and descriptions.
 pub fn of(schema: &Value) -> RefOr<Schema> {
     let description = schema["description"].as_str();
     if let Some(items) = schema.get("items") {
@@ -16,6 +16,8 @@ pub fn of(schema: &Value) -> RefOr<Schema> {
     let mut object = ObjectBuilder::new()
         .schema_type(type_of(schema))
         .description(description)
+        .minimum(schema["minimum"].as_i64())
+        .maximum(schema["maximum"].as_i64())
         .enum_values(schema["enum"].as_array().cloned());
     for (name, member) in schema["properties"].as_object().into_iter().flatten() {
         object = object.property(name, of(member));

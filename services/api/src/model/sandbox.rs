@@ -94,8 +94,8 @@ pub struct NewSandbox {
     /// What it may reach, as `host:port` or CIDR. Nothing unless it stands here.
     #[serde(default)]
     pub egress: Vec<String>,
-    /// How long it lasts, unless it is extended.
-    #[schema(default = 3600)]
+    /// How long it lasts, unless it is extended. No longer than the setting `sandbox_max_seconds`.
+    #[schema(default = 3600, minimum = 1, maximum = 2_592_000)]
     pub ttl_seconds: Option<i32>,
     /// The runtime class of Kubernetes, such as `gvisor`.
     pub runtime_class: Option<String>,
@@ -105,8 +105,8 @@ pub struct NewSandbox {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxExtension {
-    /// Counted from its present end.
-    #[schema(minimum = 1)]
+    /// Counted from its present end. That stays within the setting `sandbox_max_seconds` from now.
+    #[schema(minimum = 1, maximum = 2_592_000)]
     pub seconds: i32,
 }
 

@@ -167,6 +167,7 @@ pub struct NewWait {
     /// When the wait for an event or for children ends at the latest; 7 days when left out.
     pub expires_at: Option<Timestamp>,
     /// Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+    #[schema(minimum = 0, maximum = 4_294_967_295_u32)]
     pub expires_in_seconds: Option<u32>,
     /// The wait's name among the task's steps, under which its outcome is kept. A task that waits for
     /// the same several times gives each wait its own.
