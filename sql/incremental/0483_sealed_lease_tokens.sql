@@ -19,8 +19,8 @@ comment on column devart.tasks.lease_token is
 -- New functions of the extension are not the owner's yet.
 reset role;
 
--- Agents that are at work go on with the tokens that they have.
+-- Agents go on with the tokens that they have; also who has yet to hear that a task is done.
 update devart.tasks t set lease_token = devart_private.seal_lease_token(t.lease_token)
-where t.status = 'IN_PROGRESS';
+where t.status = 'IN_PROGRESS' or t.status = 'DONE' and t.finished_at > now() - interval '1 hour';
 update devart_private.sandbox_identities i
 set lease_token = devart_private.seal_lease_token(i.lease_token);

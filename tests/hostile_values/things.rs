@@ -76,7 +76,7 @@ async fn begin_work(db: &Database, agent: &Agent, leases: usize) -> Result<()> {
     while !claim_funded(&mut session, agent.id, 100).await?.is_empty() {}
     for holds in [
         "select devart.reserve_charge($1, 0.5) from generate_series(1, 30)",
-        "select devart.reserve_charge($1, 0.5, task_id => t.id, lease_token => t.lease_token)
+        "select devart.reserve_charge($1, 0.5, task_id => t.id)
          from (select * from devart.tasks where status = 'IN_PROGRESS' order by id limit 60) t",
     ] {
         sqlx::query(holds)
