@@ -61,6 +61,7 @@ mod exact_actions;
 mod extensions;
 mod failure;
 mod filtered_lists;
+mod forbidden_since;
 mod github;
 mod github_bridge;
 mod github_docs;

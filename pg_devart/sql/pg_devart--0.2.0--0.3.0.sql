@@ -392,3 +392,12 @@ CREATE  FUNCTION devart_private."unseal_lease_token"(
 STRICT STABLE PARALLEL UNSAFE
 LANGUAGE c
 AS 'MODULE_PATHNAME', 'unseal_lease_token_wrapper';
+
+CREATE  FUNCTION devart_private."require_same_by_now"(
+	"question" TEXT,
+	"first" uuid DEFAULT NULL,
+	"second" uuid DEFAULT NULL
+) RETURNS void
+STABLE PARALLEL UNSAFE
+LANGUAGE c
+AS 'MODULE_PATHNAME', 'require_same_by_now_wrapper';

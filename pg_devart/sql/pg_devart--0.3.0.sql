@@ -508,6 +508,15 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'precondition_problem_wrapper';
 
+CREATE  FUNCTION devart_private."require_same_by_now"(
+	"question" TEXT, /* Option < & str > */
+	"first" uuid DEFAULT NULL, /* Option < Uuid > */
+	"second" uuid DEFAULT NULL /* Option < Uuid > */
+) RETURNS void
+STABLE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'require_same_by_now_wrapper';
+
 CREATE  FUNCTION devart_private."reserve_for_agent"(
 	"service_id" uuid, /* Uuid */
 	"usage" jsonb, /* RawJsonb */

@@ -10,6 +10,7 @@ mod approvals;
 mod caller;
 mod error;
 mod ids;
+mod isolation;
 mod json;
 mod json_schema;
 mod knowledge;

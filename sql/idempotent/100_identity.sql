@@ -31,6 +31,7 @@ create or replace function devart.get_my_role()
 returns devart.app_role language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.require_same_by_now('select devart.get_my_role()::text');
     return coalesce(
         (select r.role from devart.user_roles r where r.user_id = devart.my_user_id()),
         devart_private.role_of_script(devart.my_account_id()));
@@ -63,7 +64,12 @@ begin
         return false;
     end if;
     v_account_id := devart.my_account_id();
-    return v_account_id is null or exists (
+    if v_account_id is null then
+        return true;
+    end if;
+    perform devart_private.require_same_by_now(
+        'select a.scopes::text from devart.service_accounts a where a.id = $1', v_account_id);
+    return exists (
         select from devart.service_accounts a
         where a.id = v_account_id and may_write.area = any (a.scopes));
 end

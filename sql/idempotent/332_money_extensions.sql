@@ -98,6 +98,8 @@ declare
     v_has_closed boolean;
     v_is_share boolean;
 begin
+    perform devart_private.require_same_by_now(
+        'select devart_private.budgets_of($1, $2)::text', p_hold.agent_id, p_hold.task_id);
     v_has_closed := devart_private.lock_limits_of(p_hold);
     select t.scope, t.scope_id, t.room, t.is_share into scope, scope_id, room, v_is_share
     from devart_private.tightest_limit_of(p_hold) t;

@@ -231,9 +231,13 @@ $$;
 
 -- Whether an approval still has the votes that it needs.
 create or replace function devart_private.has_votes(p_approval devart.approvals)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_approval.quorum <= (select count(*) from devart_private.votes_for(p_approval.id))
+begin
+    perform devart_private.require_same_by_now(
+        'select count(*)::text from devart_private.votes_for($1)', p_approval.id);
+    return p_approval.quorum <= (select count(*) from devart_private.votes_for(p_approval.id));
+end
 $$;
 
 -- Whether people can still approve it: those who have, and those who may, are as many as it takes.

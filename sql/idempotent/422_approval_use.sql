@@ -133,6 +133,9 @@ begin
         raise exception 'only the agent that works on the task may use its approval'
             using errcode = '42501';
     end if;
+    perform devart_private.require_same_by_now(
+        'select devart_private.objection_to_use(a, a.digest) from devart.approvals a
+         where a.id = $1', v_approval.id);
     v_objection := devart_private.objection_to_use(v_approval, consume_approval.digest);
     if v_objection is not null then
         perform devart_private.refuse_argument('approval_id', v_objection, '55000');

@@ -46,6 +46,8 @@ create or replace function devart.is_my_task_in_progress(task_id uuid)
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.require_same_by_now(
+        'select devart.is_my_task_in_progress($1)::text', is_my_task_in_progress.task_id);
     return coalesce(is_my_task_in_progress.task_id = devart.my_task_id(), false) or exists (
         select from devart.tasks t
         where t.id = is_my_task_in_progress.task_id and t.status = 'IN_PROGRESS'

@@ -199,7 +199,10 @@ impl CostlyTask<'_> {
         };
         match self.grant(session, agent_id, estimate) {
             None => new_hold(&ask),
-            Some(grant) if grant.fits => Ok(self.adopt(session, agent_id, grant.hold_id)),
+            Some(grant) if grant.fits => {
+                ask.payer.require_known_budgets();
+                Ok(self.adopt(session, agent_id, grant.hold_id))
+            }
             // Giving it back waits for locks.
             Some(_) if !patient => Err(None),
             Some(grant) => {

@@ -144,6 +144,7 @@ impl Ask<'_> {
         if let Some(stop) = self.stop() {
             return Ok(Verdict::Stopped(stop));
         }
+        self.payer.require_known_budgets();
         if let Some(admission) = self.take_at_once() {
             return Ok(Verdict::Admitted(admission));
         }

@@ -5,6 +5,7 @@ use rust_decimal::Decimal;
 
 use super::usd;
 use crate::error::Error;
+use crate::isolation;
 use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 use crate::stops::Work;
@@ -17,6 +18,12 @@ statement!(
      where t.id = $1",
     [UUIDOID]
 );
+
+/// Who has a task in hand.
+const IN_HAND: &str =
+    "select (t.agent_id, t.lease_token, t.status)::text from devart.tasks t where t.id = $1";
+
+const BUDGETS: &str = "select devart_private.budgets_of($1, $2)::text";
 
 statement!(
     EARLIER_ATTEMPT,
@@ -50,6 +57,11 @@ impl Payer {
         }
     }
 
+    /// Raises 40001 when a budget applies by now that this transaction does not see.
+    pub fn require_known_budgets(&self) {
+        isolation::require_same_by_now(BUDGETS, [self.agent_id, self.task_id]);
+    }
+
     /// What is left to spend on the service; `None` without a hard limit.
     pub fn left(&self, session: &Session, service_id: Uuid) -> Option<Decimal> {
         LEFT.with(|statement| {
@@ -81,6 +93,7 @@ impl Payer {
                 }),
             };
         };
+        isolation::require_same_by_now(IN_HAND, [Some(task_id), None]);
         TASK.with(|statement| {
             let rows = statement.rows(session, &[task_id.into()]);
             let task = rows.first();

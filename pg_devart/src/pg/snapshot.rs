@@ -20,6 +20,18 @@ pub fn with_latest<R>(work: impl FnOnce() -> R) -> R {
     }
 }
 
+/// Has statements of `work` that only read see what the transaction's next statement would.
+pub fn with_own<R>(work: impl FnOnce() -> R) -> R {
+    // SAFETY: as in `with_latest`.
+    unsafe {
+        pg_sys::CommandCounterIncrement();
+        pg_sys::PushActiveSnapshot(pg_sys::GetTransactionSnapshot());
+        let result = work();
+        pg_sys::PopActiveSnapshot();
+        result
+    }
+}
+
 /// Raises 40001: another attempt of the same transaction may succeed.
 pub fn refuse(message: &'static str) -> ! {
     ereport!(

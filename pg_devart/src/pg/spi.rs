@@ -9,7 +9,7 @@ use std::cell::Cell;
 use std::ffi::{CString, c_char};
 use std::marker::PhantomData;
 
-use pgrx::datum::DatumWithOid;
+use pgrx::datum::{DatumWithOid, Uuid};
 use pgrx::pg_sys;
 use pgrx::prelude::*;
 
@@ -92,19 +92,38 @@ pub fn connect<R>(work: impl FnOnce(&Session) -> R) -> R {
 /// Runs a statement whose text is known only now, with one argument, a jsonb, and gives all rows.
 ///
 /// Raises the Postgres error of the statement, SQLSTATE kept.
-pub fn run<'s>(_spi: &'s Session, sql: &str, argument: RawJsonb) -> Rows<'s> {
+pub fn run<'s>(spi: &'s Session, sql: &str, argument: RawJsonb) -> Rows<'s> {
+    execute(spi, sql, &[argument.into()], false)
+}
+
+/// The text that such a statement gives for two ids, which only reads, with the active snapshot.
+pub fn read_text(spi: &Session, sql: &str, ids: [Option<Uuid>; 2]) -> Option<String> {
+    let rows = execute(spi, sql, &ids.map(Into::into), true);
+    let row = rows.first()?;
+    // SAFETY: a statement that gave a row has a table.
+    let type_of_it = unsafe { pg_sys::SPI_gettypeid((*rows.table).tupdesc, 1) };
+    assert_eq!(type_of_it, pg_sys::TEXTOID, "{sql} gives no text");
+    row.get(1)
+}
+
+fn execute<'s>(
+    _spi: &'s Session,
+    sql: &str,
+    arguments: &[DatumWithOid],
+    only_reads: bool,
+) -> Rows<'s> {
     let sql = CString::new(sql).expect("texts of Postgres contain no zero byte");
-    let (mut values, nulls) = split(&[argument.into()]);
-    let mut types = [pg_sys::JSONBOID];
+    let (mut values, nulls) = split(arguments);
+    let mut types: Vec<pg_sys::Oid> = arguments.iter().map(DatumWithOid::oid).collect();
     // SAFETY: the entry of `_spi` proves that SPI is connected; what is pointed to outlives the call.
     unsafe {
         let status = pg_sys::SPI_execute_with_args(
             sql.as_ptr(),
-            1,
+            types.len() as i32,
             types.as_mut_ptr(),
             values.as_mut_ptr(),
             nulls.as_ptr(),
-            false,
+            only_reads,
             0,
         );
         assert!(status >= 0, "SPI refused a statement with code {status}");

@@ -60,7 +60,7 @@ impl Worker {
 /// # Errors
 /// [`Error::NotFound`] for no such agent, [`Error::Forbidden`] for one that is deactivated.
 pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
-    let agent = AGENTS.first(session, &[Key::equals(agent_id)], |found| {
+    let agent = AGENTS.first_by_now(session, &[Key::equals(agent_id)], |found| {
         (!standing::is_deactivated(found)).then(|| found.required::<Vec<String>>(c"capabilities"))
     });
     let capabilities = agent
