@@ -74,16 +74,15 @@ const LOST: &[Lost] = &[
         race: |db| workflows::races::ended_beside_a_locked_run(db).boxed_local(),
         changes: &[(
             "devart_private.advance_run",
-            "if p_spares_run then",
-            "perform r.id from devart.workflow_runs r where r.id = p_run.id for no key update;
-             if p_spares_run then",
+            "continue when v_is_failing;",
+            "perform r.id from devart.workflow_runs r where r.id = p_run.id for no key update;",
         )],
         told: "lock timeout",
     },
     Lost {
         race: |db| workflows::races::lost_beside_a_locked_run(db).boxed_local(),
         changes: &[(
-            "devart_private.complete_run",
+            "devart_private.try_lock_run",
             "for no key update skip locked",
             "for no key update",
         )],

@@ -1,7 +1,7 @@
 -- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
 -- others it still waits for; its tasks are made in the transaction that ends the last of these.
--- Who completes a task never locks the run's own row: what would, as the run's end does, is left to
--- maintain() (p_spares_run).
+-- Who completes a task never locks the run's own row (p_spares_run): where the run ends by that,
+-- maintain() writes it (411_due_run_ends.sql).
 --
 -- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
 -- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
@@ -23,35 +23,32 @@ begin
 end
 $$;
 
--- What a template says about this outcome of its node: done, skip, skip_cascade, fail_run or
--- compensate. p_outcome: as of end_node.
-create or replace function devart_private.rule_for(
-    p_template devart.task_templates, p_outcome text
-)
-returns text language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
-end
-$$;
+drop function if exists
+    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
+    devart_private.begin_node(devart.workflow_runs, devart.task_templates, boolean),
+    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
+    devart_private.leave_to_maintain(uuid, int[], int[]),
+    devart_private.complete_run(uuid, int);
 
 -- What follows when a node has come to an end: ends (those after it go on), cascades (those after
 -- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
 -- cascaded.
 create or replace function devart_private.end_node(
-    p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text
+    p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
+    p_spares_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := devart_private.rule_for(p_template, p_outcome);
+    v_rule text := case
+        when p_outcome = 'done' then 'done'
+        when p_outcome = 'cascaded' then 'skip_cascade'
+        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
+        else p_template.when_exhausted end;
     v_failed devart.task_templates;
+    v_failure text;
 begin
     update devart.run_nodes n
     set status = case when v_rule = 'done' then 'DONE'
@@ -62,24 +59,25 @@ begin
     if p_template.compensates then
         select t.* into v_failed from devart.task_templates t
         where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key;
-        perform devart_private.fail_run(p_run.id, format(
+        v_failure := format(
             '%s failed, %s %s', v_failed.key, p_template.key,
             case when p_outcome = 'done' then 'has compensated for it'
-                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end));
-        return 'over';
+                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end);
+    elsif v_rule = 'fail_run' then
+        v_failure := format('%s failed: %s', p_template.key, p_reason);
+    else
+        return case v_rule when 'skip_cascade' then 'cascades' when 'compensate' then 'compensates'
+                           else 'ends' end;
     end if;
-    if v_rule = 'fail_run' then
-        perform devart_private.fail_run(
-            p_run.id, format('%s failed: %s', p_template.key, p_reason));
+    if p_spares_run then
+        insert into devart_private.due_runs (run_id, failure)
+        values (p_run.id, left(v_failure, 10000));
+    else
+        perform devart_private.fail_run(p_run.id, v_failure);
     end if;
-    return case v_rule when 'done' then 'ends' when 'skip' then 'ends'
-                       when 'skip_cascade' then 'cascades' when 'fail_run' then 'over'
-                       else 'compensates' end;
+    return 'over';
 end
 $$;
-
-drop function if exists devart_private.begin_node(
-    devart.workflow_runs, devart.task_templates, boolean);
 
 -- What follows for a node when all before it has ended; as end_node, or waits, or later.
 create or replace function devart_private.begin_node(
@@ -95,24 +93,20 @@ begin
         perform devart_private.note_in_run(
             p_run, p_template, 'SKIPPED', 'what it depends on was skipped');
         return devart_private.end_node(
-            p_run, p_template, 'cascaded', 'what it depends on was skipped');
+            p_run, p_template, 'cascaded', 'what it depends on was skipped', p_spares_run);
     end if;
     select * into v_made from devart_private.try_make_tasks(p_run, p_template);
     if v_made.outcome in ('waits', 'later') then
         return v_made.outcome;
     end if;
     if v_made.outcome <> 'done' then
-        if p_spares_run and devart_private.rule_for(p_template, v_made.outcome)
-            in ('fail_run', 'compensate') then
-            return 'later';
-        end if;
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
                  else 'FAILED' end::devart.task_status,
             v_made.reason);
     end if;
-    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason);
+    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason, p_spares_run);
 end
 $$;
 
@@ -134,24 +128,18 @@ begin
 end
 $$;
 
--- Completes a run, whose last node (p_position) is due. If somebody has the run locked, maintain()
--- does it: who fails or cancels a task does not wait for that.
-create or replace function devart_private.complete_run(p_run_id uuid, p_position int)
+-- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
+-- takes both of these locks. They come after all nodes.
+create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update skip locked;
-    if not found then
-        insert into devart_private.due_runs (run_id) values (p_run_id);
-        return;
+    if not p_spares_run then
+        perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
     end if;
-    update devart.run_nodes n set status = 'DONE'
-    where n.run_id = p_run_id and n.position = p_position;
-    perform devart_private.end_run(p_run_id, 'COMPLETED', null);
+    perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
 end
 $$;
-
-drop function if exists devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz);
 
 -- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
 -- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
@@ -187,7 +175,8 @@ begin
     end if;
     while v_next <= cardinality(v_due) loop
         if clock_timestamp() > v_until then
-            perform devart_private.leave_to_maintain(p_run.id, v_due[v_next:], v_cascading);
+            perform devart_private.leave_to_maintain(
+                p_run.id, v_due[v_next:], v_cascading, p_spares_run);
             return;
         end if;
         v_position := v_due[v_next];
@@ -204,10 +193,10 @@ begin
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
             continue when v_is_failing;
-            if p_spares_run then
+            -- Who fails or cancels a task waits for nobody, either.
+            if (case when p_spares_run then true
+                     else not devart_private.end_if_due(p_run.id) end) then
                 insert into devart_private.due_runs (run_id) values (p_run.id);
-            else
-                perform devart_private.complete_run(p_run.id, v_position);
             end if;
             return;
         end if;
@@ -229,8 +218,7 @@ begin
         end if;
     end loop;
     if v_compensates then
-        -- Whoever fails the run at this moment sees it (fail_run). The run comes after all nodes.
-        perform r.id from devart.workflow_runs r where r.id = p_run.id for no key update;
+        perform devart_private.show_compensation(p_run.id, p_spares_run);
     end if;
 end
 $$;
@@ -238,7 +226,7 @@ $$;
 -- Counts what these positions no longer wait for, as advance_run does, and makes nothing: those
 -- that wait for nothing more are due.
 create or replace function devart_private.leave_to_maintain(
-    p_run_id uuid, p_due int[], p_cascading int[]
+    p_run_id uuid, p_due int[], p_cascading int[], p_spares_run boolean
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -254,48 +242,10 @@ begin
     from (select u as position, count(*)::int as ended from unnest(p_due) u group by u) d
     where n.run_id = p_run_id and n.position = d.position and n.status = 'BLOCKED';
     insert into devart_private.due_runs (run_id) values (p_run_id);
-    -- Whoever fails the run at this moment sees what compensates (fail_run).
-    perform r.id from devart.workflow_runs r
-    where r.id = p_run_id and exists (
+    perform devart_private.show_compensation(p_run_id, p_spares_run)
+    where exists (
         select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
-        where n.run_id = p_run_id and n.position = any (p_due) and t.compensates)
-    for no key update;
-end
-$$;
-
--- Ends the nodes that compensate and whose last task was completed; gives whether the run has ended
--- with that.
-create or replace function devart_private.end_compensations(p_run devart.workflow_runs)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_template devart.task_templates;
-begin
-    for v_template in
-        select t.* from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
-        where n.run_id = p_run.id and n.status = 'IN_PROGRESS' and n.open_parts = 0
-          and t.compensates
-        order by n.position
-    loop
-        perform n.position from devart.run_nodes n
-        where n.run_id = p_run.id and n.position = v_template.position
-          and n.status = 'IN_PROGRESS' and n.open_parts = 0
-        for no key update skip locked;
-        if found then
-            perform r.id from devart.workflow_runs r where r.id = p_run.id
-            for no key update skip locked;
-        end if;
-        if found then
-            perform devart_private.end_node(p_run, v_template, 'done', null);
-        else
-            insert into devart_private.due_runs (run_id) values (p_run.id);
-        end if;
-    end loop;
-    return not exists (
-        select from devart.workflow_runs r
-        where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED'));
+        where n.run_id = p_run_id and n.position = any (p_due) and t.compensates);
 end
 $$;
 
@@ -328,16 +278,22 @@ begin
             delete from devart_private.due_runs d
             where d.id = any (array(
                 select k.id from devart_private.due_runs k
-                where k.run_id = v_run.id for update skip locked))
+                where k.run_id = v_run.id
+                  and (k.failure is null or v_run.status not in ('RUNNING', 'PAUSED'))
+                for update skip locked))
             returning d.takes_up
         )
         select coalesce(bool_or(t.takes_up), false) into v_takes_up from taken t;
         continue when v_run.status not in ('RUNNING', 'PAUSED');
+        if devart_private.has_due_failure(v_run.id) then
+            -- Nothing more is made of it before end_due_runs has written that.
+            insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, v_takes_up);
+            continue;
+        end if;
         if v_takes_up and not devart_private.take_up_below(v_run.id, v_until) then
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;
         end if;
-        continue when devart_private.end_compensations(v_run);
         perform devart_private.give_turns(v_run.id);
         v_due := array(
             select n.position from devart.run_nodes n
@@ -478,13 +434,9 @@ begin
         end if;
         return;
     end if;
-    if p_went_well and v_template.compensates then
-        insert into devart_private.due_runs (run_id) values (p_run_id);
-        return;
-    end if;
     v_effect := devart_private.end_node(
         v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
-        case when v_is_lost then coalesce(p_error, 'it was cancelled') end);
+        case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
     if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
         values (p_run_id, p_template_id, 'others like it failed') on conflict do nothing;

@@ -69,6 +69,8 @@ begin
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
     if v_run.id is null then
+        perform devart_private.require_same_by_now(
+            'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
         if not v_workflow.is_active then
             perform devart_private.refuse_argument('workflow_id', format(
                 'names a workflow that is not active: %s, version %s', v_workflow.name,
@@ -193,6 +195,8 @@ declare
     v_run devart.workflow_runs;
 begin
     perform devart_private.check_length('reason', cancel_run.reason, 10000);
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.end_if_due(cancel_run.run_id);
     perform devart_private.run_in_state(cancel_run.run_id, '{RUNNING,PAUSED}', 'cancelled');
     perform devart_private.end_run(
         cancel_run.run_id, 'CANCELLED', coalesce(cancel_run.reason, 'its run was cancelled'));

@@ -36,55 +36,6 @@ begin
 end
 $$;
 
--- Whether all of a run has ended well, and only the run itself has yet to.
-create or replace function devart_private.is_through(p_run_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return coalesce((
-        select n.status = 'BLOCKED' and n.open_predecessors = 0 from devart.run_nodes n
-        where n.run_id = p_run_id and n.template_id is null), false);
-end
-$$;
-
--- Completes those of these runs (rows of due_runs) that are through, all at once: each run that
--- goes well comes here. What somebody has locked stays for another time.
-create or replace function devart_private.complete_due_runs(p_ids uuid[])
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_run_ids uuid[] := array(
-        select n.run_id from devart.run_nodes n
-        where n.run_id = any (array(
-                  select d.run_id from devart_private.due_runs d where d.id = any (p_ids)))
-          and n.template_id is null and n.status = 'BLOCKED' and n.open_predecessors = 0
-        for no key update skip locked);
-begin
-    v_run_ids := array(
-        select r.id from devart.workflow_runs r
-        where r.id = any (v_run_ids) and r.status in ('RUNNING', 'PAUSED') and r.reason is null
-        for no key update skip locked);
-    update devart.run_nodes n set status = 'DONE'
-    where n.run_id = any (v_run_ids) and n.template_id is null;
-    perform devart_private.end_run(u, 'COMPLETED', null) from unnest(v_run_ids) u;
-    delete from devart_private.due_runs d where d.run_id = any (v_run_ids);
-    return cardinality(v_run_ids);
-end
-$$;
-
-create or replace function devart_private.complete_runs(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.do_rows('complete_due_runs', array(
-        select d.id from devart_private.due_runs d
-        where d.id <> all ((select devart_private.put_off('complete_due_runs'))::uuid[])
-        order by d.id limit p_limit));
-end
-$$;
-
 -- Tells people that a run has failed: of several runs of one workflow within ten minutes only once,
 -- lest other alerts wait behind a thousand.
 create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
@@ -102,7 +53,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Fails a run. While something of it compensates for a failure, it ends as soon as the last of that
--- has, and everything else is over at once: what was to be undone is undone.
+-- has, and everything else is over at once: what was to be undone is undone. p_reason: beside
+-- those that are due.
 create or replace function devart_private.fail_run(p_run_id uuid, p_reason text)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -112,11 +64,13 @@ declare
     v_reason text;
 begin
     -- Of two at once, the second sees what the first has done.
-    select concat_ws('; ', r.reason, p_reason) into v_reason from devart.workflow_runs r
+    select r.reason into v_reason from devart.workflow_runs r
     where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update;
     if not found then
         return false;
     end if;
+    perform devart_private.show_compensation(p_run_id, false);
+    v_reason := concat_ws('; ', v_reason, devart_private.take_due_failures(p_run_id), p_reason);
     if not exists (
         select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
         where n.run_id = p_run_id and t.compensates

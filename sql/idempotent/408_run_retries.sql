@@ -298,6 +298,7 @@ begin
     perform devart_private.hold_results(retry_run.run_id);
     perform devart_private.run_in_state(retry_run.run_id, '{FAILED,CANCELLED}', 'retried');
     perform devart_private.refuse_forgotten_run(retry_run.run_id);
+    perform devart_private.take_due_failures(retry_run.run_id);
     perform devart_private.retry_node(n) from devart_private.nodes_to_retry(retry_run.run_id) n;
     -- Its last task may have ended while somebody cancelled it: then only its end is left.
     update devart.run_nodes n set status = 'BLOCKED'

@@ -194,6 +194,9 @@ begin
         last_error = p_reason
     where t.id = any (v_open) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
     v_has_cancelled := found;
+    -- What is through is not cancelled.
+    perform devart_private.end_if_due(l.run_id) from devart_private.github_links l
+    where l.pull_request_id = any (p_pull_request_ids) and l.run_id is not null;
     select coalesce(bool_or(devart_private.end_run(r.id, 'CANCELLED', p_reason)), false)
     into v_has_ended_runs
     from (

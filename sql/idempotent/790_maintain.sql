@@ -308,7 +308,7 @@ begin
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();
     when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
     when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
-    when 'runs_completed' then return devart_private.complete_runs(5000);
+    when 'runs_ended' then return devart_private.end_runs(5000);
     when 'runs_advanced' then return devart_private.go_on_with_runs(100);
     when 'run_tasks_cancelled' then return devart_private.tidy_runs(100);
     when 'checks_told' then
@@ -348,7 +348,7 @@ declare
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
         'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',
         'alerts_forgotten', 'outside_work_forgotten', 'starts_forgotten', 'telegram_forgotten',
-        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_completed', 'runs_advanced',
+        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];

@@ -4,7 +4,8 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{World, event};
-use crate::support::queue::{Claim, complete, expire_lease, fail};
+use crate::support::maintenance::maintain;
+use crate::support::queue::{Claim, complete, end_runs, expire_lease, fail};
 use crate::support::run_sql;
 
 /// Ways in which a task that an agent has in hand comes to an end, and what its check run says then.
@@ -128,7 +129,7 @@ async fn it_tells_strangers_nothing_of_errors() -> Result<()> {
     Ok(())
 }
 
-/// Completes a task with a result.
+/// Completes a task with a result, and its run if that is through.
 async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
     sqlx::query("select devart.complete_task($1, $2, $3)")
         .bind(claim.task_id)
@@ -136,7 +137,7 @@ async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
         .bind(result)
         .execute(&world.db.owner)
         .await?;
-    Ok(())
+    Ok(end_runs(&world.db.owner).await?)
 }
 
 #[tokio::test]
@@ -279,6 +280,37 @@ async fn of_the_comments_of_a_run_the_last_one_is_written_once() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn a_run_that_is_through_is_not_cancelled_with_its_pull_request() -> Result<()> {
+    let world = World::create().await?;
+    start(&world, json!([template("a", &[])])).await?;
+    complete(&world.db.owner, &world.under_review(1, "a").await?).await?;
+    world.tell(event(1, "closed", "a", 2)?).await?;
+    assert_eq!(world.checks().await?, ["in_progress", "success"]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn who_is_telling_of_one_run_holds_up_the_end_of_no_other() -> Result<()> {
+    let world = World::create().await?;
+    start(&world, json!([template("a", &[])])).await?;
+    for number in [1, 2] {
+        complete(&world.db.owner, &world.under_review(number, "a").await?).await?;
+    }
+    let (mut telling, mut periodic) = (world.db.session().await?, world.db.session().await?);
+    let lock = "begin; select from devart_private.github_links limit 1 for no key update";
+    run_sql(&mut telling, lock.to_owned()).await?;
+    run_sql(&mut periodic, "set lock_timeout = '2s'".to_owned()).await?;
+    let done = maintain(&mut periodic).await?;
+    assert_eq!(
+        (&done["runs_ended"], &done["failed"]),
+        (&json!(1), &Value::Null)
+    );
+    run_sql(&mut telling, "commit".to_owned()).await?;
+    assert_eq!(maintain(&mut periodic).await?["runs_ended"], 1);
+    Ok(())
+}
+
 fn template(key: &str, depends_on: &[&str]) -> Value {
     json!({"key": key, "title_template": key, "required_capabilities": ["code-review"],
            "depends_on": depends_on})
@@ -328,6 +360,7 @@ async fn of_a_workflow_it_follows_the_run_and_not_its_tasks() -> Result<()> {
     world.db.maintain().await?;
     assert!(world.checks().await?.is_empty(), "an agent is at it still");
     complete(&world.db.owner, &second).await?;
+    world.db.maintain().await?;
     assert_eq!(world.checks().await?, ["success"]);
 
     let failing = world.under_review(2, "a").await?;

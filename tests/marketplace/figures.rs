@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{agent, install, publish, workflow};
 use crate::support::Database;
 use crate::support::budget::service;
-use crate::support::queue::{claim, complete, create, fail};
+use crate::support::queue::{claim, complete, create, end_runs, fail};
 
 async fn figures(db: &Database, name: &str) -> Result<Value> {
     let figures = sqlx::query_scalar("select devart.item_figures($1)").bind(name);
@@ -27,7 +27,7 @@ async fn work(db: &Database, agent_id: uuid::Uuid, usd: &str, succeeds: bool) ->
         true => drop(complete(&db.owner, &task).await?),
         false => drop(fail(&db.owner, &task, false).await?),
     }
-    Ok(())
+    Ok(end_runs(&db.owner).await?)
 }
 
 /// Of ten uses the first fails; each costs 0.01 more than the one before.

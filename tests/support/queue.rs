@@ -170,3 +170,9 @@ pub async fn make_due(executor: impl PgExecutor<'_>, task_id: Uuid) -> Result<()
         .await
         .map(drop)
 }
+
+/// What completions leave to periodic work: the ends of runs.
+pub async fn end_runs(executor: impl PgExecutor<'_>) -> sqlx::Result<()> {
+    let step = sqlx::query("select devart_private.end_runs(100)");
+    step.execute(executor).await.map(drop)
+}

@@ -26,7 +26,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::support::queue::{Claim, claim, fail};
+use crate::support::queue::{Claim, claim, end_runs, fail};
 use crate::support::{Agent, Database};
 
 /// A database with an agent that can do everything.
@@ -114,7 +114,7 @@ impl World {
         self.complete(&next, result).await
     }
 
-    /// Also does what a completion leaves to periodic work: whatever locks the run.
+    /// Also does what a completion leaves to periodic work: the end of its run.
     pub async fn complete(&self, claim: &Claim, result: Value) -> Result<()> {
         let status: String =
             sqlx::query_scalar("select status from devart.complete_task($1, $2, $3)")
@@ -124,13 +124,7 @@ impl World {
                 .fetch_one(&self.db.owner)
                 .await?;
         assert_eq!(status, "DONE");
-        self.end_runs().await
-    }
-
-    pub async fn end_runs(&self) -> Result<()> {
-        let steps = "select devart_private.complete_runs(100), devart_private.go_on_with_runs(100)";
-        sqlx::query(steps).execute(&self.db.owner).await?;
-        Ok(())
+        Ok(end_runs(&self.db.owner).await?)
     }
 
     /// Claims the next task, which must have this title, and fails it for good.

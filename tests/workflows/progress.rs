@@ -76,7 +76,7 @@ async fn a_thousand_templates_end_of_which_all_but_one_are_skipped_in_a_chain() 
         "depends_on": ["t0"], "condition": "tasks.t0.result > 5", "when_unmet": "skip_cascade",
     });
     let mut templates = vec![template("t0", json!({})), template("t1", unmet)];
-    templates.extend((2..1000).map(|n| {
+    templates.extend((2..=1000).map(|n| {
         template(
             &format!("t{n}"),
             json!({"depends_on": [format!("t{}", n - 1)]}),
@@ -89,7 +89,7 @@ async fn a_thousand_templates_end_of_which_all_but_one_are_skipped_in_a_chain() 
     assert_eq!(world.status(run_id).await?.0, "COMPLETED");
     let skipped =
         "select count(*) from devart.tasks where workflow_run_id = $1 and status = 'SKIPPED'";
-    assert_eq!(world.value::<i64>(skipped, run_id).await?, 999);
+    assert_eq!(world.value::<i64>(skipped, run_id).await?, 1000);
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::{World, template};
 use crate::support::functions::replace_in;
-use crate::support::queue::{claim, claim_batch, complete, create, fail};
+use crate::support::queue::{claim, claim_batch, complete, create, end_runs, fail};
 use crate::support::wait::eventually;
 use crate::support::{Database, sqlstate};
 
@@ -75,7 +75,7 @@ pub async fn many_siblings(db: Database, siblings: usize) -> Result<()> {
         done == siblings + 1,
         "{done} tasks of {siblings} siblings and their successor"
     );
-    world.end_runs().await?;
+    end_runs(&world.db.owner).await?;
     let (status, _) = world.status(run_id).await?;
     ensure!(status == "COMPLETED", "the run is {status}");
     Ok(())
@@ -455,7 +455,7 @@ pub async fn expired_beside_a_batch(db: Database) -> Result<()> {
     let (expired, ended) = (expired?, ended?);
     ensure!(expired == 2, "{expired} approvals expired");
     ensure!(ended == ["DONE"; 2], "the batch ended so: {ended:?}");
-    world.end_runs().await?;
+    end_runs(&world.db.owner).await?;
     for run_id in runs {
         let (status, _) = world.status(run_id).await?;
         ensure!(status == "COMPLETED", "a run is {status}");

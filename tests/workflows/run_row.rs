@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{World, template};
-use crate::support::queue::{claim, complete};
+use crate::support::queue::{claim, complete, fail};
+use crate::support::refusal;
 
 /// Whoever locks a row, however weakly, or changes it leaves their transaction in it.
 const TRACE: &str =
@@ -96,9 +97,48 @@ async fn one_round_of_periodic_work_completes_the_runs_of_a_busy_second() -> Res
     while let Some(held) = claim(&world.db.owner, world.agent.id).await? {
         complete(&world.db.owner, &held).await?;
     }
-    assert_eq!(world.db.maintain().await?["runs_completed"], 300);
+    assert_eq!(world.db.maintain().await?["runs_ended"], 300);
     let left = "select count(*) from devart_private.due_runs";
     let left: i64 = sqlx::query_scalar(left).fetch_one(&world.db.owner).await?;
     assert_eq!(left, 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_run_whose_end_is_due_cannot_be_cancelled() -> Result<()> {
+    let world = World::create().await?;
+    let broken = json!({"title_template": "{{ tasks.first.result.name }}"});
+    for (second, end) in [(json!({}), "COMPLETED"), (broken, "FAILED")] {
+        let run_id = world.run(after_first(second)).await?;
+        complete_all(&world, run_id).await?;
+        let cancel = sqlx::query("select devart.cancel_run($1)").bind(run_id);
+        let words = refusal(cancel.execute(&world.db.owner).await);
+        assert!(words.contains(end), "{words}");
+        world.db.maintain().await?;
+        assert_eq!(world.status(run_id).await?.0, end);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_compensates_is_made_with_the_completion_and_outlasts_another_failure() -> Result<()> {
+    let world = World::create().await?;
+    let mut templates = after_first(json!({
+        "title_template": "{{ tasks.first.result.name }}", "when_exhausted": "compensate",
+        "compensate_with": "undo",
+    }));
+    let more = [
+        template("undo", json!({})),
+        template("beside", json!({"priority": "LOW"})),
+    ];
+    templates.as_array_mut().expect("a list").extend(more);
+    let run_id = world.run(templates).await?;
+    let (first, beside) = (world.take().await?, world.take().await?);
+    complete(&world.db.owner, &first).await?;
+    fail(&world.db.owner, &beside, false).await?;
+    assert_eq!(world.finish_all().await?, ["undo"]);
+    let reason = "beside failed: it broke; second failed, undo has compensated for it";
+    let ended = ("FAILED".to_owned(), Some(reason.to_owned()));
+    assert_eq!(world.status(run_id).await?, ended);
     Ok(())
 }

@@ -7,5 +7,5 @@ select task_id, lease_token from devart.claim_next_task(:agent) \gset
 select status from devart.complete_task(:task_id, :lease_token);
 -- What periodic work does, for it belongs to what a run costs.
 \if random(1, 200) = 1
-select devart_private.complete_runs(5000);
+select devart_private.end_runs(5000);
 \endif
