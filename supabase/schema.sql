@@ -5286,13 +5286,42 @@ comment on column devart.tasks.lease_token is
 -- New functions of the extension are not the owner's yet.
 reset role;
 
--- Agents that are at work go on with the tokens that they have.
+-- Agents go on with the tokens that they have; also who has yet to hear that a task is done.
 update devart.tasks t set lease_token = devart_private.seal_lease_token(t.lease_token)
-where t.status = 'IN_PROGRESS';
+where t.status = 'IN_PROGRESS' or t.status = 'DONE' and t.finished_at > now() - interval '1 hour';
 update devart_private.sandbox_identities i
 set lease_token = devart_private.seal_lease_token(i.lease_token);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0483_sealed_lease_tokens.sql', '8b23708869321f6e8d84246c9b2b7d10e47a1390b0259a80c376d405e67ad348');
+insert into devart_private.migrations (name, sha256) values ('0483_sealed_lease_tokens.sql', 'ae1849a786a288a60a7bb3261c0504f6a7748f5ab8d195659f0c1895531406d2');
+commit;
+
+-- ---- sql/incremental/0484_due_failures.sql ----
+
+begin;
+-- Who completes a task locks no run, and leaves its failure to maintain()
+-- (sql/idempotent/411_due_run_ends.sql).
+
+set local role devart_owner;
+
+alter table devart_private.due_runs add column failure text;
+comment on column devart_private.due_runs.failure is 'Why the run is to fail; null: it is not.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0484_due_failures.sql', 'f53bf733b87e164a6c13ed1ae812c9f6fd558647ae4d7fe065065f1c98fd4706');
+commit;
+
+-- ---- sql/incremental/0485_charges_by_time.sql ----
+
+begin;
+-- The ledger is listed by time, of all services and of one, so that days are found through an index
+-- (sql/idempotent/367_charge_lists.sql). As many indexes as before: each costs every charge.
+
+set local role devart_owner;
+
+drop index devart.charges_list_idx, devart.charges_service_idx;
+create index charges_list_idx on devart.charges (created_at, id);
+create index charges_service_idx on devart.charges (service_id, created_at, id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0485_charges_by_time.sql', '21aa5e18d209cfdb1054c9f1a963991521db8f72ad3c44d8f1022bd5d17cf9ac');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -5331,6 +5360,7 @@ create or replace function devart.get_my_role()
 returns devart.app_role language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.require_same_by_now('select devart.get_my_role()::text');
     return coalesce(
         (select r.role from devart.user_roles r where r.user_id = devart.my_user_id()),
         devart_private.role_of_script(devart.my_account_id()));
@@ -5363,7 +5393,12 @@ begin
         return false;
     end if;
     v_account_id := devart.my_account_id();
-    return v_account_id is null or exists (
+    if v_account_id is null then
+        return true;
+    end if;
+    perform devart_private.require_same_by_now(
+        'select a.scopes::text from devart.service_accounts a where a.id = $1', v_account_id);
+    return exists (
         select from devart.service_accounts a
         where a.id = v_account_id and may_write.area = any (a.scopes));
 end
@@ -13881,6 +13916,8 @@ declare
     v_has_closed boolean;
     v_is_share boolean;
 begin
+    perform devart_private.require_same_by_now(
+        'select devart_private.budgets_of($1, $2)::text', p_hold.agent_id, p_hold.task_id);
     v_has_closed := devart_private.lock_limits_of(p_hold);
     select t.scope, t.scope_id, t.room, t.is_share into scope, scope_id, room, v_is_share
     from devart_private.tightest_limit_of(p_hold) t;
@@ -15544,7 +15581,8 @@ begin;
 -- The ledger as a list, through an index (240_task_lists.sql: why by a function).
 
 -- Ids of the charges of a service that the caller may see, newest first: at most max_rows (1 to
--- 1000), of those before an id. What is null is not asked for. Operators see all.
+-- 1000), of those that come after the charge `before` in this list. What is null is not asked for.
+-- Operators see all.
 -- Errors: 22023 service_id is missing, or max_rows out of range.
 create or replace function devart.find_charges(
     service_id uuid, since timestamptz default null, until timestamptz default null,
@@ -15559,23 +15597,28 @@ declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
     v_sees_all boolean := devart_private.sees_all();
+    -- The list begins behind this place: a time and an id.
+    v_at timestamptz := coalesce(find_charges.until, 'infinity');
+    v_id uuid := '00000000-0000-0000-0000-000000000000';
 begin
     perform devart_private.check_max_rows(find_charges.max_rows);
     if find_charges.service_id is null then
         perform devart_private.refuse_argument('service_id', 'must be given');
     end if;
+    if find_charges.before is not null then
+        select p.at, p.id into v_at, v_id
+        from devart.charges c, lateral (values (c.created_at, c.id), (v_at, v_id)) p (at, id)
+        where c.id = find_charges.before order by p.at, p.id limit 1;
+    end if;
     return query
     select c.id from devart.charges c
-    -- A range, and both in the order: by the id alone Postgres would rather go through all charges
+    -- A list, and all in the order: by the time alone Postgres would rather go through all charges
     -- until it has met enough of this service.
-    where c.service_id >= find_charges.service_id
-      and (c.service_id, c.id) < (
-          find_charges.service_id,
-          coalesce(find_charges.before, 'ffffffff-ffff-ffff-ffff-ffffffffffff'))
+    where c.service_id = any (array[find_charges.service_id])
+      and (c.created_at, c.id) < (v_at, v_id)
+      and c.created_at between coalesce(find_charges.since, '-infinity') and v_at
       and (v_sees_all or c.agent_id = v_me or c.task_id = v_only_task)
-      and (find_charges.since is null or c.created_at >= find_charges.since)
-      and (find_charges.until is null or c.created_at < find_charges.until)
-    order by c.service_id desc, c.id desc limit find_charges.max_rows;
+    order by c.service_id desc, c.created_at desc, c.id desc limit find_charges.max_rows;
 end
 $$;
 reset role;
@@ -16142,8 +16185,8 @@ commit;
 begin;
 -- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
 -- others it still waits for; its tasks are made in the transaction that ends the last of these.
--- Who completes a task never locks the run's own row: what would, as the run's end does, is left to
--- maintain() (p_spares_run).
+-- Who completes a task never locks the run's own row (p_spares_run): where the run ends by that,
+-- maintain() writes it (411_due_run_ends.sql).
 --
 -- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
 -- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
@@ -16165,35 +16208,32 @@ begin
 end
 $$;
 
--- What a template says about this outcome of its node: done, skip, skip_cascade, fail_run or
--- compensate. p_outcome: as of end_node.
-create or replace function devart_private.rule_for(
-    p_template devart.task_templates, p_outcome text
-)
-returns text language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
-end
-$$;
+drop function if exists
+    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
+    devart_private.begin_node(devart.workflow_runs, devart.task_templates, boolean),
+    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
+    devart_private.leave_to_maintain(uuid, int[], int[]),
+    devart_private.complete_run(uuid, int);
 
 -- What follows when a node has come to an end: ends (those after it go on), cascades (those after
 -- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
 -- cascaded.
 create or replace function devart_private.end_node(
-    p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text
+    p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
+    p_spares_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := devart_private.rule_for(p_template, p_outcome);
+    v_rule text := case
+        when p_outcome = 'done' then 'done'
+        when p_outcome = 'cascaded' then 'skip_cascade'
+        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
+        else p_template.when_exhausted end;
     v_failed devart.task_templates;
+    v_failure text;
 begin
     update devart.run_nodes n
     set status = case when v_rule = 'done' then 'DONE'
@@ -16204,24 +16244,25 @@ begin
     if p_template.compensates then
         select t.* into v_failed from devart.task_templates t
         where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key;
-        perform devart_private.fail_run(p_run.id, format(
+        v_failure := format(
             '%s failed, %s %s', v_failed.key, p_template.key,
             case when p_outcome = 'done' then 'has compensated for it'
-                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end));
-        return 'over';
+                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end);
+    elsif v_rule = 'fail_run' then
+        v_failure := format('%s failed: %s', p_template.key, p_reason);
+    else
+        return case v_rule when 'skip_cascade' then 'cascades' when 'compensate' then 'compensates'
+                           else 'ends' end;
     end if;
-    if v_rule = 'fail_run' then
-        perform devart_private.fail_run(
-            p_run.id, format('%s failed: %s', p_template.key, p_reason));
+    if p_spares_run then
+        insert into devart_private.due_runs (run_id, failure)
+        values (p_run.id, left(v_failure, 10000));
+    else
+        perform devart_private.fail_run(p_run.id, v_failure);
     end if;
-    return case v_rule when 'done' then 'ends' when 'skip' then 'ends'
-                       when 'skip_cascade' then 'cascades' when 'fail_run' then 'over'
-                       else 'compensates' end;
+    return 'over';
 end
 $$;
-
-drop function if exists devart_private.begin_node(
-    devart.workflow_runs, devart.task_templates, boolean);
 
 -- What follows for a node when all before it has ended; as end_node, or waits, or later.
 create or replace function devart_private.begin_node(
@@ -16237,24 +16278,20 @@ begin
         perform devart_private.note_in_run(
             p_run, p_template, 'SKIPPED', 'what it depends on was skipped');
         return devart_private.end_node(
-            p_run, p_template, 'cascaded', 'what it depends on was skipped');
+            p_run, p_template, 'cascaded', 'what it depends on was skipped', p_spares_run);
     end if;
     select * into v_made from devart_private.try_make_tasks(p_run, p_template);
     if v_made.outcome in ('waits', 'later') then
         return v_made.outcome;
     end if;
     if v_made.outcome <> 'done' then
-        if p_spares_run and devart_private.rule_for(p_template, v_made.outcome)
-            in ('fail_run', 'compensate') then
-            return 'later';
-        end if;
         perform devart_private.note_in_run(
             p_run, p_template,
             case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
                  else 'FAILED' end::devart.task_status,
             v_made.reason);
     end if;
-    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason);
+    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason, p_spares_run);
 end
 $$;
 
@@ -16276,24 +16313,18 @@ begin
 end
 $$;
 
--- Completes a run, whose last node (p_position) is due. If somebody has the run locked, maintain()
--- does it: who fails or cancels a task does not wait for that.
-create or replace function devart_private.complete_run(p_run_id uuid, p_position int)
+-- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
+-- takes both of these locks. They come after all nodes.
+create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update skip locked;
-    if not found then
-        insert into devart_private.due_runs (run_id) values (p_run_id);
-        return;
+    if not p_spares_run then
+        perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
     end if;
-    update devart.run_nodes n set status = 'DONE'
-    where n.run_id = p_run_id and n.position = p_position;
-    perform devart_private.end_run(p_run_id, 'COMPLETED', null);
+    perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
 end
 $$;
-
-drop function if exists devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz);
 
 -- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
 -- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
@@ -16329,7 +16360,8 @@ begin
     end if;
     while v_next <= cardinality(v_due) loop
         if clock_timestamp() > v_until then
-            perform devart_private.leave_to_maintain(p_run.id, v_due[v_next:], v_cascading);
+            perform devart_private.leave_to_maintain(
+                p_run.id, v_due[v_next:], v_cascading, p_spares_run);
             return;
         end if;
         v_position := v_due[v_next];
@@ -16346,10 +16378,10 @@ begin
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
             continue when v_is_failing;
-            if p_spares_run then
+            -- Who fails or cancels a task waits for nobody, either.
+            if (case when p_spares_run then true
+                     else not devart_private.end_if_due(p_run.id) end) then
                 insert into devart_private.due_runs (run_id) values (p_run.id);
-            else
-                perform devart_private.complete_run(p_run.id, v_position);
             end if;
             return;
         end if;
@@ -16371,8 +16403,7 @@ begin
         end if;
     end loop;
     if v_compensates then
-        -- Whoever fails the run at this moment sees it (fail_run). The run comes after all nodes.
-        perform r.id from devart.workflow_runs r where r.id = p_run.id for no key update;
+        perform devart_private.show_compensation(p_run.id, p_spares_run);
     end if;
 end
 $$;
@@ -16380,7 +16411,7 @@ $$;
 -- Counts what these positions no longer wait for, as advance_run does, and makes nothing: those
 -- that wait for nothing more are due.
 create or replace function devart_private.leave_to_maintain(
-    p_run_id uuid, p_due int[], p_cascading int[]
+    p_run_id uuid, p_due int[], p_cascading int[], p_spares_run boolean
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -16396,48 +16427,10 @@ begin
     from (select u as position, count(*)::int as ended from unnest(p_due) u group by u) d
     where n.run_id = p_run_id and n.position = d.position and n.status = 'BLOCKED';
     insert into devart_private.due_runs (run_id) values (p_run_id);
-    -- Whoever fails the run at this moment sees what compensates (fail_run).
-    perform r.id from devart.workflow_runs r
-    where r.id = p_run_id and exists (
+    perform devart_private.show_compensation(p_run_id, p_spares_run)
+    where exists (
         select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
-        where n.run_id = p_run_id and n.position = any (p_due) and t.compensates)
-    for no key update;
-end
-$$;
-
--- Ends the nodes that compensate and whose last task was completed; gives whether the run has ended
--- with that.
-create or replace function devart_private.end_compensations(p_run devart.workflow_runs)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_template devart.task_templates;
-begin
-    for v_template in
-        select t.* from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
-        where n.run_id = p_run.id and n.status = 'IN_PROGRESS' and n.open_parts = 0
-          and t.compensates
-        order by n.position
-    loop
-        perform n.position from devart.run_nodes n
-        where n.run_id = p_run.id and n.position = v_template.position
-          and n.status = 'IN_PROGRESS' and n.open_parts = 0
-        for no key update skip locked;
-        if found then
-            perform r.id from devart.workflow_runs r where r.id = p_run.id
-            for no key update skip locked;
-        end if;
-        if found then
-            perform devart_private.end_node(p_run, v_template, 'done', null);
-        else
-            insert into devart_private.due_runs (run_id) values (p_run.id);
-        end if;
-    end loop;
-    return not exists (
-        select from devart.workflow_runs r
-        where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED'));
+        where n.run_id = p_run_id and n.position = any (p_due) and t.compensates);
 end
 $$;
 
@@ -16470,16 +16463,22 @@ begin
             delete from devart_private.due_runs d
             where d.id = any (array(
                 select k.id from devart_private.due_runs k
-                where k.run_id = v_run.id for update skip locked))
+                where k.run_id = v_run.id
+                  and (k.failure is null or v_run.status not in ('RUNNING', 'PAUSED'))
+                for update skip locked))
             returning d.takes_up
         )
         select coalesce(bool_or(t.takes_up), false) into v_takes_up from taken t;
         continue when v_run.status not in ('RUNNING', 'PAUSED');
+        if devart_private.has_due_failure(v_run.id) then
+            -- Nothing more is made of it before end_due_runs has written that.
+            insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, v_takes_up);
+            continue;
+        end if;
         if v_takes_up and not devart_private.take_up_below(v_run.id, v_until) then
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;
         end if;
-        continue when devart_private.end_compensations(v_run);
         perform devart_private.give_turns(v_run.id);
         v_due := array(
             select n.position from devart.run_nodes n
@@ -16620,13 +16619,9 @@ begin
         end if;
         return;
     end if;
-    if p_went_well and v_template.compensates then
-        insert into devart_private.due_runs (run_id) values (p_run_id);
-        return;
-    end if;
     v_effect := devart_private.end_node(
         v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
-        case when v_is_lost then coalesce(p_error, 'it was cancelled') end);
+        case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
     if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
         values (p_run_id, p_template_id, 'others like it failed') on conflict do nothing;
@@ -17035,6 +17030,8 @@ begin
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
     if v_run.id is null then
+        perform devart_private.require_same_by_now(
+            'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
         if not v_workflow.is_active then
             perform devart_private.refuse_argument('workflow_id', format(
                 'names a workflow that is not active: %s, version %s', v_workflow.name,
@@ -17159,6 +17156,8 @@ declare
     v_run devart.workflow_runs;
 begin
     perform devart_private.check_length('reason', cancel_run.reason, 10000);
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.end_if_due(cancel_run.run_id);
     perform devart_private.run_in_state(cancel_run.run_id, '{RUNNING,PAUSED}', 'cancelled');
     perform devart_private.end_run(
         cancel_run.run_id, 'CANCELLED', coalesce(cancel_run.reason, 'its run was cancelled'));
@@ -17912,55 +17911,6 @@ begin
 end
 $$;
 
--- Whether all of a run has ended well, and only the run itself has yet to.
-create or replace function devart_private.is_through(p_run_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return coalesce((
-        select n.status = 'BLOCKED' and n.open_predecessors = 0 from devart.run_nodes n
-        where n.run_id = p_run_id and n.template_id is null), false);
-end
-$$;
-
--- Completes those of these runs (rows of due_runs) that are through, all at once: each run that
--- goes well comes here. What somebody has locked stays for another time.
-create or replace function devart_private.complete_due_runs(p_ids uuid[])
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_run_ids uuid[] := array(
-        select n.run_id from devart.run_nodes n
-        where n.run_id = any (array(
-                  select d.run_id from devart_private.due_runs d where d.id = any (p_ids)))
-          and n.template_id is null and n.status = 'BLOCKED' and n.open_predecessors = 0
-        for no key update skip locked);
-begin
-    v_run_ids := array(
-        select r.id from devart.workflow_runs r
-        where r.id = any (v_run_ids) and r.status in ('RUNNING', 'PAUSED') and r.reason is null
-        for no key update skip locked);
-    update devart.run_nodes n set status = 'DONE'
-    where n.run_id = any (v_run_ids) and n.template_id is null;
-    perform devart_private.end_run(u, 'COMPLETED', null) from unnest(v_run_ids) u;
-    delete from devart_private.due_runs d where d.run_id = any (v_run_ids);
-    return cardinality(v_run_ids);
-end
-$$;
-
-create or replace function devart_private.complete_runs(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.do_rows('complete_due_runs', array(
-        select d.id from devart_private.due_runs d
-        where d.id <> all ((select devart_private.put_off('complete_due_runs'))::uuid[])
-        order by d.id limit p_limit));
-end
-$$;
-
 -- Tells people that a run has failed: of several runs of one workflow within ten minutes only once,
 -- lest other alerts wait behind a thousand.
 create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
@@ -17978,7 +17928,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Fails a run. While something of it compensates for a failure, it ends as soon as the last of that
--- has, and everything else is over at once: what was to be undone is undone.
+-- has, and everything else is over at once: what was to be undone is undone. p_reason: beside
+-- those that are due.
 create or replace function devart_private.fail_run(p_run_id uuid, p_reason text)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -17988,11 +17939,13 @@ declare
     v_reason text;
 begin
     -- Of two at once, the second sees what the first has done.
-    select concat_ws('; ', r.reason, p_reason) into v_reason from devart.workflow_runs r
+    select r.reason into v_reason from devart.workflow_runs r
     where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update;
     if not found then
         return false;
     end if;
+    perform devart_private.show_compensation(p_run_id, false);
+    v_reason := concat_ws('; ', v_reason, devart_private.take_due_failures(p_run_id), p_reason);
     if not exists (
         select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
         where n.run_id = p_run_id and t.compensates
@@ -18545,6 +18498,7 @@ begin
     perform devart_private.hold_results(retry_run.run_id);
     perform devart_private.run_in_state(retry_run.run_id, '{FAILED,CANCELLED}', 'retried');
     perform devart_private.refuse_forgotten_run(retry_run.run_id);
+    perform devart_private.take_due_failures(retry_run.run_id);
     perform devart_private.retry_node(n) from devart_private.nodes_to_retry(retry_run.run_id) n;
     -- Its last task may have ended while somebody cancelled it: then only its end is left.
     update devart.run_nodes n set status = 'BLOCKED'
@@ -18858,7 +18812,9 @@ begin
                 + devart_private.time_off(r) as ends_at
         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
         where r.id = any (p_ids) and not devart_private.is_through(r.id)
+          and not devart_private.has_due_failure(r.id)
     loop
+        continue when not devart_private.try_lock_run(v_run.id);
         if v_run.ends_at <= now() then
             v_count := v_count + devart_private.fail_run(v_run.id, format(
                 'it ran for longer than timeout_seconds, which is %s', v_run.timeout_seconds))::int;
@@ -18884,6 +18840,136 @@ begin
           and r.id <> all ((select devart_private.put_off('time_out_runs'))::uuid[])
         order by r.timeout_at limit p_limit
         for no key update skip locked));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/411_due_run_ends.sql ----
+
+begin;
+-- Runs whose end is decided and not yet written. Who completes a task never locks the row of its
+-- run: where the run ends by that, a row of due_runs says so, and maintain() writes it.
+
+-- Whether all of a run has ended well, and only the run itself has yet to.
+create or replace function devart_private.is_through(p_run_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        select from devart.run_nodes n
+        where n.run_id = p_run_id and n.template_id is null and n.status = 'BLOCKED'
+          and n.open_predecessors = 0);
+end
+$$;
+
+create or replace function devart_private.has_due_failure(p_run_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        select from devart_private.due_runs d where d.run_id = p_run_id and d.failure is not null);
+end
+$$;
+
+-- The reasons for which the run is to fail, in their order, which are no longer due then; null when
+-- there are none.
+create or replace function devart_private.take_due_failures(p_run_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_failures text;
+begin
+    with taken as (
+        delete from devart_private.due_runs d
+        where d.run_id = p_run_id and d.failure is not null
+        returning d.id, d.failure
+    )
+    select string_agg(t.failure, '; ' order by t.id) into v_failures from taken t;
+    return v_failures;
+end
+$$;
+
+-- Locks what the end of an open run changes, its row and its link to a pull request; false where
+-- somebody has one of them.
+create or replace function devart_private.try_lock_run(p_run_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    perform r.id from devart.workflow_runs r
+    where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update skip locked;
+    if found and exists (select from devart_private.github_links l where l.run_id = p_run_id) then
+        perform l.id from devart_private.github_links l
+        where l.run_id = p_run_id for no key update skip locked;
+    end if;
+    return found;
+end
+$$;
+
+-- Completes or fails the run, if that is due and nobody must be waited for. Gives whether it has.
+create or replace function devart_private.end_if_due(p_run_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_end int;
+begin
+    select n.position into v_end from devart.run_nodes n
+    where n.run_id = p_run_id and n.template_id is null and n.status = 'BLOCKED'
+      and n.open_predecessors = 0
+    for no key update skip locked;
+    if v_end is null and not devart_private.has_due_failure(p_run_id) then
+        return false;
+    elsif not devart_private.try_lock_run(p_run_id) then
+        return false;
+    elsif v_end is null then
+        return devart_private.fail_run(p_run_id, null);
+    end if;
+    update devart.run_nodes n set status = 'DONE'
+    where n.run_id = p_run_id and n.position = v_end;
+    return devart_private.end_run(p_run_id, 'COMPLETED', null);
+end
+$$;
+
+-- Ends those of these runs (rows of due_runs) whose end is due, for two seconds. Each run that goes
+-- well comes here, so this does no more than that; the rest is advance_due_runs'.
+create or replace function devart_private.end_due_runs(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz := clock_timestamp() + interval '2 seconds';
+    v_run_id uuid;
+    v_count int := 0;
+begin
+    for v_run_id in
+        select d.run_id from devart_private.due_runs d where d.id = any (p_ids) order by d.id
+    loop
+        exit when clock_timestamp() > v_until;
+        continue when not devart_private.end_if_due(v_run_id);
+        v_count := v_count + 1;
+        -- One that has failed may wait for what compensates, and that be due.
+        delete from devart_private.due_runs d
+        where d.run_id = v_run_id and exists (
+            select from devart.workflow_runs r where r.id = v_run_id and r.status = 'COMPLETED');
+    end loop;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.end_runs(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('end_due_runs', array(
+        select d.id from devart_private.due_runs d
+        where d.id <> all ((select devart_private.put_off('end_due_runs'))::uuid[])
+        order by d.id limit p_limit));
 end
 $$;
 reset role;
@@ -19487,9 +19573,13 @@ $$;
 
 -- Whether an approval still has the votes that it needs.
 create or replace function devart_private.has_votes(p_approval devart.approvals)
-returns boolean language sql stable
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_approval.quorum <= (select count(*) from devart_private.votes_for(p_approval.id))
+begin
+    perform devart_private.require_same_by_now(
+        'select count(*)::text from devart_private.votes_for($1)', p_approval.id);
+    return p_approval.quorum <= (select count(*) from devart_private.votes_for(p_approval.id));
+end
 $$;
 
 -- Whether people can still approve it: those who have, and those who may, are as many as it takes.
@@ -19650,6 +19740,9 @@ begin
         raise exception 'only the agent that works on the task may use its approval'
             using errcode = '42501';
     end if;
+    perform devart_private.require_same_by_now(
+        'select devart_private.objection_to_use(a, a.digest) from devart.approvals a
+         where a.id = $1', v_approval.id);
     v_objection := devart_private.objection_to_use(v_approval, consume_approval.digest);
     if v_objection is not null then
         perform devart_private.refuse_argument('approval_id', v_objection, '55000');
@@ -26039,6 +26132,9 @@ begin
         last_error = p_reason
     where t.id = any (v_open) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
     v_has_cancelled := found;
+    -- What is through is not cancelled.
+    perform devart_private.end_if_due(l.run_id) from devart_private.github_links l
+    where l.pull_request_id = any (p_pull_request_ids) and l.run_id is not null;
     select coalesce(bool_or(devart_private.end_run(r.id, 'CANCELLED', p_reason)), false)
     into v_has_ended_runs
     from (
@@ -29941,7 +30037,7 @@ begin
         select s.id from devart.agent_sandboxes s
         where (v_me is null or s.agent_id = v_me)
           and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
-          -- A range, and both in the order, as in find_charges.
+          -- A range, and both in the order: by the id alone Postgres would go through all.
           and s.status >= find_sandboxes.status
           and (s.status, s.id) < (
               find_sandboxes.status,
@@ -30869,7 +30965,7 @@ begin
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();
     when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
     when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
-    when 'runs_completed' then return devart_private.complete_runs(5000);
+    when 'runs_ended' then return devart_private.end_runs(5000);
     when 'runs_advanced' then return devart_private.go_on_with_runs(100);
     when 'run_tasks_cancelled' then return devart_private.tidy_runs(100);
     when 'checks_told' then
@@ -30909,7 +31005,7 @@ declare
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
         'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',
         'alerts_forgotten', 'outside_work_forgotten', 'starts_forgotten', 'telegram_forgotten',
-        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_completed', 'runs_advanced',
+        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
@@ -31423,6 +31519,8 @@ create or replace function devart.is_my_task_in_progress(task_id uuid)
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.require_same_by_now(
+        'select devart.is_my_task_in_progress($1)::text', is_my_task_in_progress.task_id);
     return coalesce(is_my_task_in_progress.task_id = devart.my_task_id(), false) or exists (
         select from devart.tasks t
         where t.id = is_my_task_in_progress.task_id and t.status = 'IN_PROGRESS'
