@@ -4,6 +4,8 @@
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
+use sqlx::Row;
+use uuid::Uuid;
 
 use crate::support::budget::{hold_of, reserve_with, service};
 use crate::support::queue::{create, start};
@@ -175,5 +177,35 @@ async fn nothing_is_done_that_was_forbidden_after_the_transaction_began() -> Res
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+    Ok(())
+}
+
+/// Postgres takes no new snapshot while a parallel plan runs.
+#[tokio::test]
+async fn who_calls_is_known_in_a_parallel_plan_too() -> Result<()> {
+    // PostgreSQL 16 has given it another name.
+    const IN_PARALLEL: &str = "
+        set max_parallel_workers_per_gather = 1;
+        select set_config(name, 'on', false) from pg_settings
+        where name in ('force_parallel_mode', 'debug_parallel_query')";
+    let world = World::create().await?;
+    for (who, caller) in &world.callers {
+        let ask = match *who {
+            "person" => "select devart.my_user_id()",
+            "script" => "select devart.my_account_id()",
+            _ => "select devart.my_agent_id()",
+        };
+        for level in LEVELS {
+            let mut session = world.db.session_as(*caller).await?;
+            run_sql(&mut session, IN_PARALLEL.to_owned()).await?;
+            run_sql(&mut session, format!("begin isolation level {level}")).await?;
+            let known = sqlx::raw_sql(ask).fetch_one(&mut session).await?;
+            assert_eq!(
+                known.get::<Option<Uuid>, _>(0),
+                caller.id(),
+                "{who}, {level}"
+            );
+        }
+    }
     Ok(())
 }

@@ -33,7 +33,7 @@ impl Drop for Comparing {
 /// Raises 40001 if `question` has by now another answer than this transaction sees. It gives a text,
 /// of the ids `$1` and `$2`, and calls nothing volatile. Without cost under READ COMMITTED.
 pub fn require_same_by_now(question: &str, ids: [Option<Uuid>; 2]) {
-    if !snapshot::is_for_the_whole_transaction() {
+    if !snapshot::may_look_past_its_own() {
         return;
     }
     let Some(_comparing) = Comparing::begin() else {

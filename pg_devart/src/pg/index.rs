@@ -150,8 +150,8 @@ impl Index {
         unsafe {
             pg_sys::CommandCounterIncrement();
             let snapshot = match sees {
-                Sees::Itself => pg_sys::GetTransactionSnapshot(),
-                Sees::Now => pg_sys::GetLatestSnapshot(),
+                Sees::Now if snapshot::may_look_past_its_own() => pg_sys::GetLatestSnapshot(),
+                Sees::Now | Sees::Itself => pg_sys::GetTransactionSnapshot(),
             };
             pg_sys::PushActiveSnapshot(snapshot);
             let table = pg_sys::table_open(self.oid_of(self.table), purpose.table_lock());

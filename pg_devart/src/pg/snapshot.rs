@@ -8,6 +8,13 @@ pub fn is_for_the_whole_transaction() -> bool {
     unsafe { pg_sys::XactIsoLevel >= pg_sys::XACT_REPEATABLE_READ as i32 }
 }
 
+/// Whether it sees the past, and can look at what there is by now: not within a parallel plan, which
+/// changes nothing.
+pub fn may_look_past_its_own() -> bool {
+    // SAFETY: reads the transaction's state.
+    is_for_the_whole_transaction() && unsafe { !pg_sys::IsInParallelMode() }
+}
+
 /// Has statements of `work` run where none of the caller's runs, as before a commit: they see what
 /// there is by now.
 pub fn with_latest<R>(work: impl FnOnce() -> R) -> R {
