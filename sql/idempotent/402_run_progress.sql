@@ -25,7 +25,6 @@ $$;
 
 drop function if exists
     devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
-    devart_private.begin_node(devart.workflow_runs, devart.task_templates, boolean),
     devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
     devart_private.leave_to_maintain(uuid, int[], int[]),
     devart_private.complete_run(uuid, int);
@@ -79,10 +78,10 @@ begin
 end
 $$;
 
--- What follows for a node when all before it has ended; as end_node, or waits, or later.
+-- What follows for a node when all before it has ended; as end_node, or waits, or later. A
+-- failure of the run is due then, and not yet written.
 create or replace function devart_private.begin_node(
-    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean,
-    p_spares_run boolean
+    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -93,7 +92,7 @@ begin
         perform devart_private.note_in_run(
             p_run, p_template, 'SKIPPED', 'what it depends on was skipped');
         return devart_private.end_node(
-            p_run, p_template, 'cascaded', 'what it depends on was skipped', p_spares_run);
+            p_run, p_template, 'cascaded', 'what it depends on was skipped', true);
     end if;
     select * into v_made from devart_private.try_make_tasks(p_run, p_template);
     if v_made.outcome in ('waits', 'later') then
@@ -106,7 +105,7 @@ begin
                  else 'FAILED' end::devart.task_status,
             v_made.reason);
     end if;
-    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason, p_spares_run);
+    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason, true);
 end
 $$;
 
@@ -129,15 +128,34 @@ end
 $$;
 
 -- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
--- takes both of these locks. They come after all nodes.
+-- needs both of these locks. They come after all nodes.
 create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not p_spares_run then
+    if p_spares_run then
+        perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+    else
         perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
     end if;
-    perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+end
+$$;
+
+-- Takes the first of these, for who has the run locked; false when somebody is beginning to
+-- compensate. Only of a workflow that can: Postgres has room for some thousands of such locks.
+create or replace function devart_private.try_lock_compensation(p_run_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not exists (
+        select from devart.workflow_runs r
+        join devart.task_templates t on t.workflow_id = r.workflow_id
+        where r.id = p_run_id and t.compensates
+    ) then
+        return true;
+    end if;
+    return devart_private.try_lock(hashtextextended('devart compensation ' || p_run_id, 0));
 end
 $$;
 
@@ -160,6 +178,7 @@ declare
     v_next int := 1;
     v_cascading int[] := p_cascading;
     v_is_failing boolean;
+    v_has_failed boolean := false;
     v_compensates boolean := false;
     v_position int;
     v_ended int;
@@ -168,7 +187,9 @@ declare
     v_effect text;
     v_more int[];
 begin
-    select r.reason is not null into v_is_failing from devart.workflow_runs r
+    select r.reason is not null or exists (
+        select from devart_private.due_runs d where d.run_id = r.id and d.failure is not null)
+    into v_is_failing from devart.workflow_runs r
     where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED');
     if not found then
         return;
@@ -202,9 +223,12 @@ begin
         end if;
         select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
         continue when v_is_failing and not v_template.compensates;
-        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded, p_spares_run);
-        exit when v_effect = 'over';
-        if v_effect = 'later' then
+        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
+        if v_effect = 'over' then
+            -- What is due to compensate is made all the same.
+            v_is_failing := true;
+            v_has_failed := true;
+        elsif v_effect = 'later' then
             insert into devart_private.due_runs (run_id) values (p_run.id);
         end if;
         v_compensates := v_compensates or v_template.compensates;
@@ -219,6 +243,9 @@ begin
     end loop;
     if v_compensates then
         perform devart_private.show_compensation(p_run.id, p_spares_run);
+    end if;
+    if v_has_failed and not p_spares_run then
+        perform devart_private.fail_run(p_run.id, null);
     end if;
 end
 $$;
@@ -279,17 +306,17 @@ begin
             where d.id = any (array(
                 select k.id from devart_private.due_runs k
                 where k.run_id = v_run.id
-                  and (k.failure is null or v_run.status not in ('RUNNING', 'PAUSED'))
+                  and (k.failure is null or not exists (
+                      select from devart.workflow_runs r
+                      where r.id = k.run_id and r.status in ('RUNNING', 'PAUSED')))
                 for update skip locked))
             returning d.takes_up
         )
         select coalesce(bool_or(t.takes_up), false) into v_takes_up from taken t;
-        continue when v_run.status not in ('RUNNING', 'PAUSED');
-        if devart_private.has_due_failure(v_run.id) then
-            -- Nothing more is made of it before end_due_runs has written that.
-            insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, v_takes_up);
-            continue;
-        end if;
+        -- People may have retried it since the loop began, and these rows be of that.
+        select r.* into v_run from devart.workflow_runs r
+        where r.id = v_run.id and r.status in ('RUNNING', 'PAUSED');
+        continue when not found;
         if v_takes_up and not devart_private.take_up_below(v_run.id, v_until) then
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;

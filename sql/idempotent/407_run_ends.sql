@@ -69,7 +69,12 @@ begin
     if not found then
         return false;
     end if;
-    perform devart_private.show_compensation(p_run_id, false);
+    if not devart_private.try_lock_compensation(p_run_id) then
+        -- Who has it may wait for the caller's nodes.
+        insert into devart_private.due_runs (run_id, failure)
+        select p_run_id, left(p_reason, 10000) where p_reason is not null;
+        return false;
+    end if;
     v_reason := concat_ws('; ', v_reason, devart_private.take_due_failures(p_run_id), p_reason);
     if not exists (
         select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id

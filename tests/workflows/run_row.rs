@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{World, template};
-use crate::support::queue::{claim, complete, fail};
-use crate::support::refusal;
+use crate::support::queue::{claim, complete, end_runs, fail};
+use crate::support::{refusal, run_sql};
 
 /// Whoever locks a row, however weakly, or changes it leaves their transaction in it.
 const TRACE: &str =
@@ -140,5 +140,64 @@ async fn what_compensates_is_made_with_the_completion_and_outlasts_another_failu
     let reason = "beside failed: it broke; second failed, undo has compensated for it";
     let ended = ("FAILED".to_owned(), Some(reason.to_owned()));
     assert_eq!(world.status(run_id).await?, ended);
+    Ok(())
+}
+
+/// One that cannot be made, after `first`.
+fn broken(key: &str, mut more: Value) -> Value {
+    more["depends_on"] = json!(["first"]);
+    more["title_template"] = json!("{{ tasks.first.result.name }}");
+    template(key, more)
+}
+
+fn undone() -> Value {
+    json!({"when_exhausted": "compensate", "compensate_with": "undo"})
+}
+
+#[tokio::test]
+async fn nothing_more_is_made_of_a_run_whose_failure_is_due_but_what_compensates() -> Result<()> {
+    let world = World::create().await?;
+    let run_id = world
+        .run(json!([
+            template("first", json!({})),
+            template("beside", json!({"priority": "LOW"})),
+            template("deploy", json!({"depends_on": ["beside"]})),
+            broken("second", undone()),
+            broken("third", json!({})),
+            template("undo", json!({})),
+        ]))
+        .await?;
+    for held in [world.take().await?, world.take().await?] {
+        complete(&world.db.owner, &held).await?;
+    }
+    let made = "select string_agg(title, ' ') from devart.tasks
+                where workflow_run_id = $1 and status = 'TODO'";
+    assert_eq!(world.value::<String>(made, run_id).await?, "undo");
+    Ok(())
+}
+
+#[tokio::test]
+async fn who_fails_a_run_neither_waits_for_who_begins_to_compensate_nor_misses_that() -> Result<()>
+{
+    let world = World::create().await?;
+    let run_id = world
+        .run(json!([
+            template("first", json!({})),
+            template("beside", json!({"priority": "LOW"})),
+            broken("second", undone()),
+            template("undo", json!({})),
+        ]))
+        .await?;
+    let (first, beside) = (world.take().await?, world.take().await?);
+    let (mut completing, mut failing) = (world.db.session().await?, world.db.session().await?);
+    run_sql(&mut completing, "begin".to_owned()).await?;
+    complete(&mut completing, &first).await?;
+    run_sql(&mut failing, "set lock_timeout = '2s'".to_owned()).await?;
+    fail(&mut failing, &beside, false).await?;
+    end_runs(&mut failing).await?;
+    run_sql(&mut completing, "commit".to_owned()).await?;
+    world.db.maintain().await?;
+    assert_eq!(world.finish_all().await?, ["undo"]);
+    assert_eq!(world.status(run_id).await?.0, "FAILED");
     Ok(())
 }
