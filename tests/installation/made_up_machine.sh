@@ -1,4 +1,6 @@
-# Makes the clone in which it runs a machine of its own (doctor_of_machine.rs). $1: the real pg_config.
+#!/bin/bash
+# Makes the clone in which it runs a machine of its own (doctor_of_machine.rs).
+# $1: the real pg_config.
 set -eu
 repository=$(dirname "$(readlink Cargo.toml)")
 
