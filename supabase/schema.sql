@@ -18846,7 +18846,7 @@ begin
         where r.id = any (p_ids) and not devart_private.is_through(r.id)
           and not devart_private.has_due_failure(r.id)
     loop
-        continue when not devart_private.try_lock_run(v_run.id);
+        continue when devart_private.lock_free_runs(array[v_run.id]) = '{}';
         if v_run.ends_at <= now() then
             v_count := v_count + devart_private.fail_run(v_run.id, format(
                 'it ran for longer than timeout_seconds, which is %s', v_run.timeout_seconds))::int;
@@ -18925,70 +18925,86 @@ begin
 end
 $$;
 
--- Locks what the end of an open run changes, its row and its link to a pull request; false where
--- somebody has one of them.
-create or replace function devart_private.try_lock_run(p_run_id uuid)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+-- Locks what the end of these runs changes, their rows and their links to pull requests. Gives
+-- those that are open, and of which nobody else has any.
+create or replace function devart_private.lock_free_runs(p_run_ids uuid[])
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_locked uuid[] := array(
+        select r.id from devart.workflow_runs r
+        where r.id = any (p_run_ids) and r.status in ('RUNNING', 'PAUSED')
+        for no key update skip locked);
+    v_free_links uuid[] := array(
+        select l.run_id from devart_private.github_links l
+        where l.run_id = any (v_locked) for no key update skip locked);
 begin
-    perform r.id from devart.workflow_runs r
-    where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update skip locked;
-    if found and exists (select from devart_private.github_links l where l.run_id = p_run_id) then
-        perform l.id from devart_private.github_links l
-        where l.run_id = p_run_id for no key update skip locked;
-    end if;
-    return found;
+    return array(
+        select unnest(v_locked)
+        except (
+            select l.run_id from devart_private.github_links l where l.run_id = any (v_locked)
+            except select unnest(v_free_links)));
+end
+$$;
+
+-- Completes those of these runs that are through, as far as nobody must be waited for, and gives
+-- them. All at once: each run that goes well comes here.
+create or replace function devart_private.complete_runs(p_run_ids uuid[])
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_run_ids uuid[] := array(
+        select n.run_id from devart.run_nodes n
+        where n.run_id = any (p_run_ids) and n.template_id is null and n.status = 'BLOCKED'
+          and n.open_predecessors = 0
+        for no key update skip locked);
+begin
+    v_run_ids := devart_private.lock_free_runs(v_run_ids);
+    update devart.run_nodes n set status = 'DONE'
+    where n.run_id = any (v_run_ids) and n.template_id is null;
+    perform devart_private.end_run(u, 'COMPLETED', null) from unnest(v_run_ids) u;
+    return v_run_ids;
 end
 $$;
 
 -- Completes or fails the run, if that is due and nobody must be waited for. Gives whether it has.
 create or replace function devart_private.end_if_due(p_run_id uuid)
 returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_end int;
+set search_path = pg_catalog, pg_temp as $$
 begin
-    select n.position into v_end from devart.run_nodes n
-    where n.run_id = p_run_id and n.template_id is null and n.status = 'BLOCKED'
-      and n.open_predecessors = 0
-    for no key update skip locked;
-    if v_end is null and not devart_private.has_due_failure(p_run_id) then
+    if not devart_private.has_due_failure(p_run_id) then
+        return devart_private.complete_runs(array[p_run_id]) <> '{}';
+    elsif devart_private.lock_free_runs(array[p_run_id]) = '{}' then
         return false;
-    elsif not devart_private.try_lock_run(p_run_id) then
-        return false;
-    elsif v_end is null then
-        return devart_private.fail_run(p_run_id, null);
     end if;
-    update devart.run_nodes n set status = 'DONE'
-    where n.run_id = p_run_id and n.position = v_end;
-    return devart_private.end_run(p_run_id, 'COMPLETED', null);
+    return devart_private.fail_run(p_run_id, null);
 end
 $$;
 
--- Ends those of these runs (rows of due_runs) whose end is due, for two seconds. Each run that goes
--- well comes here, so this does no more than that; the rest is advance_due_runs'.
+-- Ends those of these runs (rows of due_runs) whose end is due; fails them for two seconds at most.
+-- What else is due of runs is advance_due_runs'.
 create or replace function devart_private.end_due_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_completed uuid[] := devart_private.complete_runs(array(
+        select d.run_id from devart_private.due_runs d where d.id = any (p_ids)));
+    v_count int := cardinality(v_completed);
     v_until timestamptz := clock_timestamp() + interval '2 seconds';
     v_run_id uuid;
-    v_count int := 0;
 begin
+    delete from devart_private.due_runs d where d.run_id = any (v_completed);
     for v_run_id in
-        select d.run_id from devart_private.due_runs d where d.id = any (p_ids) order by d.id
+        select d.run_id from devart_private.due_runs d
+        where d.id = any (p_ids) and d.failure is not null order by d.id
     loop
         exit when clock_timestamp() > v_until;
-        continue when not devart_private.end_if_due(v_run_id);
-        v_count := v_count + 1;
-        -- One that has failed may wait for what compensates, and that be due.
-        delete from devart_private.due_runs d
-        where d.run_id = v_run_id and exists (
-            select from devart.workflow_runs r where r.id = v_run_id and r.status = 'COMPLETED');
+        v_count := v_count + devart_private.end_if_due(v_run_id)::int;
     end loop;
     return v_count;
 end

@@ -82,7 +82,7 @@ const LOST: &[Lost] = &[
     Lost {
         race: |db| workflows::races::lost_beside_a_locked_run(db).boxed_local(),
         changes: &[(
-            "devart_private.try_lock_run",
+            "devart_private.lock_free_runs",
             "for no key update skip locked",
             "for no key update",
         )],

@@ -69,7 +69,7 @@ begin
         where r.id = any (p_ids) and not devart_private.is_through(r.id)
           and not devart_private.has_due_failure(r.id)
     loop
-        continue when not devart_private.try_lock_run(v_run.id);
+        continue when devart_private.lock_free_runs(array[v_run.id]) = '{}';
         if v_run.ends_at <= now() then
             v_count := v_count + devart_private.fail_run(v_run.id, format(
                 'it ran for longer than timeout_seconds, which is %s', v_run.timeout_seconds))::int;
