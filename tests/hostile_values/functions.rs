@@ -62,11 +62,19 @@ struct World {
     things: Things,
 }
 
+/// Stands for an agent's memory of its tokens, which no row shows.
+const REMEMBERED: &str = "
+    create schema remembered;
+    grant usage on schema remembered to public;
+    create function remembered.token(sealed uuid) returns uuid stable security definer
+    return devart_private.unseal_lease_token(sealed)";
+
 impl World {
     async fn create() -> Result<Self> {
         let db = Database::create().await?;
         let agent = db.agent(&["hostile1"]).await?;
         let things = Things::create(&db, &agent, 40).await?;
+        run_sql(&mut db.session().await?, REMEMBERED.to_owned()).await?;
         Ok(World { db, agent, things })
     }
 
@@ -101,6 +109,10 @@ impl World {
 
     fn named(&self, kind: &str, member: &str, number: usize) -> String {
         if kind == "own" {
+            let member = match member {
+                "lease_token" => "remembered.token(lease_token)",
+                member => member,
+            };
             return format!(
                 "(select {member} from devart.tasks where status = 'IN_PROGRESS'
                   order by id is not distinct from (select devart.my_task_id()) desc,
