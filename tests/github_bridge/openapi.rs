@@ -208,12 +208,11 @@ async fn described_answers_are_understood() -> Result<()> {
     let world = World::create().await?;
     let _bridge = GithubBridge::start(&world.db, &prism.url).await?;
     ask_for_everything(&world, EXAMPLE_HEAD).await?;
-    world.until_all_is_told(2).await;
+    world.until_all_is_told(0).await;
     let failures: Vec<String> =
         sqlx::query_scalar("select last_error from devart_private.outbox where attempt > 0")
             .fetch_all(&world.db.owner)
             .await?;
-    // The example of a check run is `neutral`, whatever it is told: that is understood, too.
-    assert_eq!(failures, ["GitHub keeps check run 4 as it has ended"; 2]);
+    assert_eq!(failures, Vec::<String>::new());
     Ok(())
 }

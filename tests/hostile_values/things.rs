@@ -73,14 +73,22 @@ async fn begin_work(db: &Database, agent: &Agent, leases: usize) -> Result<()> {
     );
     run_sql(&mut db.session().await?, tasks).await?;
     let mut session = db.session_as(agent.caller()).await?;
-    while !claim_funded(&mut session, agent.id, 100).await?.is_empty() {}
-    for holds in [
-        "select devart.reserve_charge($1, 0.5) from generate_series(1, 30)",
-        "select devart.reserve_charge($1, 0.5, task_id => t.id)
-         from (select * from devart.tasks where status = 'IN_PROGRESS' order by id limit 60) t",
-    ] {
-        sqlx::query(holds)
+    let mut in_hand = Vec::new();
+    while let claimed = claim_funded(&mut session, agent.id, 100).await?
+        && !claimed.is_empty()
+    {
+        in_hand.extend(claimed.iter().map(|it| (it.task_id, it.lease_token)));
+    }
+    in_hand.sort();
+    sqlx::query("select devart.reserve_charge($1, 0.5) from generate_series(1, 30)")
+        .bind(service)
+        .execute(&mut session)
+        .await?;
+    for (task_id, lease_token) in in_hand.into_iter().take(60) {
+        sqlx::query("select devart.reserve_charge($1, 0.5, task_id => $2, lease_token => $3)")
             .bind(service)
+            .bind(task_id)
+            .bind(lease_token)
             .execute(&mut session)
             .await?;
     }
