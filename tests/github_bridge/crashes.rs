@@ -177,7 +177,34 @@ async fn there_is_one_check_however_often_it_is_asked_for() -> Result<()> {
         let checks = world.seen()["checks"].take();
         assert_eq!(checks.as_array().map(Vec::len), Some(1), "{checks}");
         assert_eq!(checks[0]["conclusion"], "success");
-        assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
+        // Where GitHub keeps what has ended another one takes its place.
+        let made = world.done("POST /repos/octo/hello/check-runs");
+        assert_eq!(made, 1 + usize::from(is_kept));
+        assert_eq!(world.done("PATCH /repos/octo/hello/check-runs"), 3);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_review_that_fails_after_its_conclusion_is_not_shown_as_a_success() -> Result<()> {
+    for is_refused in [false, true] {
+        let world = World::create().await?;
+        let _bridge = world.bridge().await?;
+        for conclusion in ["success", "success"] {
+            world.check(Some(conclusion)).await?;
+        }
+        world.until_all_is_told(0).await;
+        if is_refused {
+            let request = "PATCH /repos/octo/hello/check-runs";
+            world.github.plan(request, [answer(422, "It has ended")]);
+        }
+        world.check(Some("failure")).await?;
+        world.until_all_is_told(0).await;
+        let checks = world.seen()["checks"].take();
+        assert_eq!(checks.as_array().map(Vec::len), Some(1), "{checks}");
+        assert_eq!(checks[0]["conclusion"], "failure");
+        let made = world.done("POST /repos/octo/hello/check-runs");
+        assert_eq!(made, 1 + usize::from(is_refused));
     }
     Ok(())
 }
@@ -192,65 +219,6 @@ async fn a_check_that_github_does_not_list_yet_is_not_made_again() -> Result<()>
     }
     world.until_all_is_told(0).await;
     assert_eq!(world.seen()["checks"][0]["conclusion"], "success");
-    assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_check_that_github_keeps_ended_lets_nobody_merge_while_it_is_done_again() -> Result<()> {
-    for is_refused in [false, true] {
-        let world = World::create().await?;
-        world.github.keep_ended_checks();
-        let _bridge = world.bridge().await?;
-        world.check(Some("success")).await?;
-        world.until_all_is_told(0).await;
-        if is_refused {
-            let request = "PATCH /repos/octo/hello/check-runs";
-            world.github.plan(request, [answer(422, "It has ended")]);
-        }
-        world.check(None).await?;
-        world.until_all_is_told(0).await;
-        let check = world.seen()["checks"][0].take();
-        assert_eq!(check["conclusion"], "action_required");
-        assert_eq!(check["title"], "Once more, no result yet: A title");
-        assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
-    }
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_review_that_fails_after_its_conclusion_is_not_shown_as_a_success() -> Result<()> {
-    for is_kept in [false, true] {
-        let world = World::create().await?;
-        if is_kept {
-            world.github.keep_ended_checks();
-        }
-        let _bridge = world.bridge().await?;
-        for conclusion in ["success", "success", "failure"] {
-            world.check(Some(conclusion)).await?;
-        }
-        world.until_all_is_told(0).await;
-        assert_eq!(world.seen()["checks"][0]["conclusion"], "failure");
-        assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
-    }
-    Ok(())
-}
-
-#[tokio::test]
-async fn another_conclusion_that_github_refuses_is_buried_with_its_words() -> Result<()> {
-    let world = World::create().await?;
-    let _bridge = world.bridge().await?;
-    world.check(Some("success")).await?;
-    world.until_all_is_told(0).await;
-    let request = "PATCH /repos/octo/hello/check-runs";
-    let refused = || answer(422, "It has ended");
-    world.github.plan(request, [refused(), refused()]);
-    world.check(Some("failure")).await?;
-    world.until_all_is_told(1).await;
-    let words: String = sqlx::query_scalar("select last_error from devart_private.outbox")
-        .fetch_one(&world.db.owner)
-        .await?;
-    assert!(words.contains("It has ended"), "{words}");
     assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
     Ok(())
 }

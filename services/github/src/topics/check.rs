@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
-use hyper::{Method, StatusCode, Uri};
+use hyper::{Method, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ impl Checks {
     }
 }
 
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Deserialize)]
 pub struct Check {
     installation_id: Option<u64>,
     repository: Repository,
@@ -122,14 +122,18 @@ impl Check {
 
     async fn show(&self, access: &Access, app: u64, made: &JustMade) -> Result<(), Refusal> {
         let name = format!("{}@{}/{}", self.repository, self.head_sha, self.kind);
-        let known = match (self.find(access, app).await?, made.id_of(&name)) {
-            (None, Some(id)) => Some(access.get(&self.path_of(id)).await?),
-            (listed, _) => listed,
-        };
-        if let Some(known) = known {
-            return self.update(access, &known).await;
+        let mut newest = self.find(access, app).await?;
+        if let Some(id) = made.id_of(&name)
+            && newest.as_ref().is_none_or(|listed| listed.id < id)
+        {
+            newest = Some(access.get(&self.path_of(id)).await?);
         }
         let mut body = self.check_run();
+        if let Some(newest) = newest
+            && self.update(access, &newest, &body).await?
+        {
+            return Ok(());
+        }
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);
         let answer = access.in_turn(Method::POST, &path, Some(&body)).await?;
@@ -141,38 +145,21 @@ impl Check {
         format!("/repos/{}/check-runs/{id}", self.repository)
     }
 
-    /// Changes one into this. GitHub says that whoever is asked for a check once more updates the
-    /// one that has ended; but it has been seen to keep that ended.
-    async fn update(&self, access: &Access, known: &CheckRun) -> Result<(), Refusal> {
-        let outcome = self.put_on(access, known).await;
-        let begins_again = known.has_ended() && self.status != Status::Completed;
-        match outcome {
-            Err(refusal) if begins_again && refusal.is_about_content() => {
-                self.as_ended().put_on(access, known).await
-            }
-            outcome => outcome,
-        }
-    }
-
-    /// That GitHub answers well and shows something else is a refusal, too.
-    async fn put_on(&self, access: &Access, known: &CheckRun) -> Result<(), Refusal> {
-        let (path, body) = (self.path_of(known.id), self.check_run());
-        let answer = access.in_turn(Method::PATCH, &path, Some(&body)).await?;
-        if known.has_ended() && !self.is_shown_by(&answer.json()?) {
-            let words = format!("GitHub keeps check run {} as it has ended", known.id);
-            return Err(Refusal::never(StatusCode::UNPROCESSABLE_ENTITY, words));
-        }
-        Ok(())
-    }
-
-    /// Work under way, on a check run that stays ended: like an open one, it lets nobody merge.
-    fn as_ended(&self) -> Self {
-        let title = self.title.as_deref().unwrap_or(&self.kind);
-        Self {
-            status: Status::Completed,
-            conclusion: Some(Conclusion::ActionRequired),
-            title: Some(format!("Once more, no result yet: {title}")),
-            ..self.clone()
+    /// Changes one into this; gives whether GitHub has done so. It says that whoever is asked for a
+    /// check once more updates the one that has ended; but it has been seen to keep that as it is.
+    /// Then another of the name takes its place: of several, people see the newest.
+    async fn update(
+        &self,
+        access: &Access,
+        known: &CheckRun,
+        body: &Value,
+    ) -> Result<bool, Refusal> {
+        let path = self.path_of(known.id);
+        match access.in_turn(Method::PATCH, &path, Some(body)).await {
+            Ok(answer) if known.has_ended() => Ok(self.is_shown_by(&answer.json()?)),
+            Ok(_) => Ok(true),
+            Err(refusal) if known.has_ended() && refusal.is_about_content() => Ok(false),
+            Err(refusal) => Err(refusal),
         }
     }
 

@@ -180,8 +180,8 @@ impl StandIn {
         lock(&self.book.world).readers.push(login.to_owned());
     }
 
-    /// From now on a check run that has ended is not opened again; it only takes another
-    /// conclusion. Its description says otherwise, but GitHub has been seen to do so.
+    /// From now on a check run that has ended is not opened again, nor gets another conclusion. Its
+    /// description says otherwise, but GitHub has been seen to do so.
     pub fn keep_ended_checks(&self) {
         lock(&self.book.world).keeps_ended_checks = true;
     }

@@ -47,7 +47,7 @@ pub struct World {
     pub asked_again: Vec<u64>,
     /// Who may only read.
     pub readers: Vec<String>,
-    /// Whether a check run that has ended stays ended, whatever it is told.
+    /// Whether a check run that has ended stays so, whatever it is told.
     pub keeps_ended_checks: bool,
     /// Whether lists have no check runs yet.
     pub lists_lag: bool,
@@ -279,7 +279,7 @@ impl World {
         let known = checks.iter().position(|it| Some(it.id) == id);
         let ended = known.and_then(|at| checks[at].conclusion.clone());
         let (status, conclusion) = match ended.filter(|_| self.keeps_ended_checks) {
-            Some(ended) => ("completed".to_owned(), conclusion.or(Some(ended))),
+            Some(ended) => ("completed".to_owned(), Some(ended)),
             None => (status, conclusion),
         };
         let head_sha = match known {
