@@ -56,6 +56,11 @@ impl Finding {
     pub fn command(&self) -> &str {
         self.mend.split("    (").next().unwrap_or_default()
     }
+
+    /// The way out that the remark has, if it has one.
+    pub fn other_command(&self) -> Option<&str> {
+        self.mend.split_once("    (or: ")?.1.strip_suffix(')')
+    }
 }
 
 impl Clone {
@@ -190,6 +195,12 @@ async fn supervisor_is_killed(clone: &Clone) -> Result<()> {
 
 async fn port_is_taken(clone: &Clone) -> Result<()> {
     clone.must("devart down")?;
+    let taken = TcpListener::bind(clone.recorded("API_BIND")?)?;
+    let found = clone.found("ports").await;
+    ensure!(found.mend.ends_with("(or stop that program)"), "{found:?}");
+    drop(taken);
+    clone.must("devart up && devart doctor && devart down")?;
+
     let taken = TcpListener::bind(clone.recorded("API_BIND")?)?;
     let another = ports::any_free()?;
     let found = clone

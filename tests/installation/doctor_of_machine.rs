@@ -1,6 +1,6 @@
 //! Each way out that `devart doctor` prints about the machine leads out. Other tests use the real
-//! one meanwhile, so this has a cache, a console and directories of PostgreSQL of its own, and
-//! programs that stand in for cargo and apt. All else that `devart setup` does is real.
+//! one meanwhile, so this has a cache, a console, packages and directories of PostgreSQL of its
+//! own, and takes what cargo has built for the real one. All else that `devart setup` does is real.
 
 use std::path::Path;
 
@@ -41,14 +41,18 @@ fn make_up_machine(clone: &Clone) -> Result<()> {
 }
 
 async fn package_is_missing(clone: &Clone) -> Result<()> {
+    const REMOVE: &str = "tools/dpkg --purge curl";
+    clone.must(REMOVE)?;
+    let found = clone.finding("packages", "")?.context("curl is there")?;
+    ensure!(found.what.ends_with("missing: curl"), "{found:?}");
+    let other = found.other_command().context("no other way out")?;
+    clone.mend("packages", |_| other.to_owned()).await?;
     if clone.must("id -u")?.trim() != "0" {
-        eprintln!("not tried: behind sudo nothing can stand in for apt");
+        eprintln!("devart setup is not tried: behind sudo it would have the machine's packages");
         return Ok(());
     }
-    clone.must("echo curl > missing")?;
-    let found = clone.mend("packages", as_printed).await?;
-    ensure!(found.what.ends_with("missing: curl"), "{found:?}");
-    Ok(())
+    clone.must(REMOVE)?;
+    clone.mend("packages", as_printed).await.map(drop)
 }
 
 /// Nobody but their owner knows what is to become of them: the way out shows which are gone.

@@ -42,16 +42,38 @@ ln -s "$(readlink -f "$repository/.devart/node")" .devart/node
 printf '%s\n%s\n%s\ntests false\n' "$(/usr/bin/python3 --version)" "$PWD" \
     "$(sha256sum < agents/sdk/pyproject.toml | head -c 64)" > .devart/venv/devart.stamp
 
-# The package that the file `missing` names is not there until apt is asked for it.
-touch missing
+# The real apt and dpkg, with a root, a record and an archive of their own. The record has what the
+# machine has; the archive has curl, without files.
+mkdir -p apt/{root,record/{info,updates},lists/partial,archive,curl/DEBIAN,none}
+members='Version: 0\nArchitecture: all\nMaintainer: none\nDescription: none\n'
+dpkg-query -W -f "Package: \${Package}\nStatus: \${Status}\n$members\n" > apt/record/status
+printf 'Package: curl\n%b' "$members" > apt/curl/DEBIAN/control
+chmod -R 755 apt/curl
+dpkg-deb --build apt/curl apt/archive/curl.deb
+printf 'Package: curl\n%bFilename: curl.deb\nSize: %s\nSHA256: %s\n' "$members" \
+    "$(stat -c %s apt/archive/curl.deb)" "$(sha256sum < apt/archive/curl.deb | head -c 64)" \
+    > apt/archive/Packages
+echo "deb [trusted=yes] copy:${PWD// /%20}/apt/archive ./" > apt/sources.list
+cat > apt/apt.conf <<END
+Dir::Etc { Parts "$PWD/apt/none"; SourceParts "$PWD/apt/none"; SourceList "$PWD/apt/sources.list"; };
+Dir::State "$PWD/apt" { Status "$PWD/apt/record/status"; };
+Dir { Cache "$PWD/apt"; Log "$PWD/apt"; Bin::dpkg "$PWD/tools/dpkg"; };
+APT::Sandbox::User "root";
+END
+program tools/dpkg <<END
+#!/bin/sh
+PATH=\$PATH:/usr/sbin exec /usr/bin/dpkg --root="$PWD/apt/root" --admindir="$PWD/apt/record" \\
+    --log=/dev/null --force-not-root "\$@"
+END
 program tools/dpkg-query <<END
 #!/bin/sh
-/usr/bin/dpkg-query "\$@" | /usr/bin/grep -v -w -F -f "$PWD/missing"
+exec /usr/bin/dpkg-query --admindir="$PWD/apt/record" "\$@"
 END
 program tools/apt-get <<END
 #!/bin/sh
-for name in "\$@"; do sed -i "/^\$name\\\$/d" "$PWD/missing"; done
+APT_CONFIG="$PWD/apt/apt.conf" exec /usr/bin/apt-get "\$@"
 END
+tools/apt-get update
 
 program tools/devart <<END
 #!/bin/sh

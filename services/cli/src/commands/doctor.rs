@@ -1,8 +1,8 @@
 //! `devart doctor`: what is wrong, and the command that mends it.
 //!
-//! What follows `mend:` is a command for a shell, up to a remark in brackets. Each of these
-//! commands is run by `tests/installation/doctor.rs` or `doctor_of_machine.rs`, on what they have
-//! broken.
+//! What follows `mend:` is a command for a shell, up to a remark in brackets, and so is what
+//! follows `or:` there. Each of these commands is run by `tests/installation/doctor.rs` or
+//! `doctor_of_machine.rs`, on what they have broken.
 
 use anyhow::{Result, bail};
 use devart_kit::strong_secret::require_signing_secret;
