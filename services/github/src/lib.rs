@@ -13,6 +13,7 @@ mod access;
 pub mod config;
 mod deliveries;
 mod diff;
+mod fence;
 mod files;
 mod github;
 mod health;

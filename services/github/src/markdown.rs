@@ -1,5 +1,7 @@
 //! Texts for GitHub, which takes so many characters and no more.
 
+use crate::fence::{Fence, fences};
+
 /// For a comment, a review, and what a check says.
 pub const LONGEST: usize = 65_535;
 
@@ -26,21 +28,23 @@ pub fn cut(text: &str, most: usize) -> String {
         return text.to_owned();
     }
     let room = most.saturating_sub(characters(NOTE) + 2);
-    let mut kept = whole_lines(text, room);
+    let fences = fences(text);
+    let mut kept = whole_lines(text, &fences, room);
     let length = characters(kept);
     if length < room / 2 {
         let next = text[kept.len()..].split_inclusive('\n').next();
-        let part = beginning(next.unwrap_or_default(), &Open::after(kept), room - length);
+        let open = Open::after(kept, &fences);
+        let part = beginning(next.unwrap_or_default(), &open, room - length);
         kept = &text[..kept.len() + part.len()];
     }
-    let end = Open::after(kept).closing();
+    let end = Open::after(kept, &fences).closing();
     let cut = format!("{}{end}\n\n{NOTE}", kept.trim_end_matches('\n'));
     cut.chars().take(most).collect()
 }
 
 /// A text behind which others may stand: with an end for what it leaves open, which would hide them.
 pub fn closed(text: &str) -> String {
-    format!("{text}{}", Open::after(text).closing())
+    format!("{text}{}", Open::after(text, &fences(text)).closing())
 }
 
 /// The beginning of a line.
@@ -58,8 +62,8 @@ fn characters(text: &str) -> usize {
 }
 
 /// Its first lines, as far as there is room for them and for the ends of what they leave open.
-fn whole_lines(text: &str, room: usize) -> &str {
-    let (mut open, mut length, mut end) = (Open::default(), 0, 0);
+fn whole_lines<'a>(text: &'a str, fences: &[Fence], room: usize) -> &'a str {
+    let (mut open, mut length, mut end) = (Open::after("", fences), 0, 0);
     for line in text.split_inclusive('\n') {
         open.read(line);
         length += characters(line);
@@ -168,9 +172,11 @@ fn in_brackets(text: &str, open: u8, close: u8) -> Option<usize> {
 
 /// What would take in whatever follows.
 #[derive(Debug, Clone, Default)]
-struct Open {
-    /// A block of code, and the marks that end it.
-    fence: Option<String>,
+struct Open<'f> {
+    /// How many bytes were read.
+    at: usize,
+    /// The blocks of code that end behind that.
+    fences: &'f [Fence],
     comment: bool,
     /// Whether the last line was in a block in which nothing is Markdown.
     in_html: bool,
@@ -179,28 +185,33 @@ struct Open {
     length_of_ends: usize,
 }
 
-impl Open {
-    /// What a text leaves open.
-    fn after(text: &str) -> Self {
-        let mut open = Self::default();
+impl<'f> Open<'f> {
+    /// What the beginning of a text leaves open. `fences`: of the whole of it.
+    fn after(text: &str, fences: &'f [Fence]) -> Self {
+        let mut open = Self {
+            fences,
+            ..Self::default()
+        };
         text.split_inclusive('\n').for_each(|line| open.read(line));
         open
     }
 
+    /// The line that ends the block of code which is open.
+    fn fence(&self) -> Option<&'f str> {
+        let open = self.fences.first().filter(|it| it.bytes.start < self.at)?;
+        Some(&open.closing)
+    }
+
     fn is_literal(&self) -> bool {
-        self.fence.is_some() || self.comment || self.in_html
+        self.fence().is_some() || self.comment || self.in_html
     }
 
     fn read(&mut self, line: &str) {
-        if let Some(fence) = &self.fence {
-            if ends(line, fence) {
-                self.fence = None;
-            }
-        } else if !self.is_literal()
-            && let Some(fence) = begun(line)
-        {
-            self.fence = Some(fence);
-        } else {
+        self.at += line.len();
+        let is_code = self.fence().is_some();
+        let ended = self.fences.iter().take_while(|it| it.bytes.end <= self.at);
+        self.fences = &self.fences[ended.count()..];
+        if !is_code {
             let line = line.to_ascii_lowercase();
             let begins = tag(line.trim_start()).is_some_and(|it| LITERAL.contains(&it));
             let is_ended = |it: &&str| line.contains(&format!("</{it}>"));
@@ -249,7 +260,7 @@ impl Open {
     }
 
     fn closing(&self) -> String {
-        let fence = self.fence.iter().map(|it| format!("\n{it}"));
+        let fence = self.fence().into_iter().map(|it| format!("\n{it}"));
         let comment = self.comment.then(|| "\n-->".to_owned());
         let elements = self.elements.iter().rev().map(|it| end_of(it));
         fence.chain(comment).chain(elements).collect()
@@ -257,7 +268,7 @@ impl Open {
 
     /// Without making it, for each line of a long text.
     fn closing_length(&self) -> usize {
-        let fence = self.fence.as_ref().map_or(0, |it| it.len() + 1);
+        let fence = self.fence().map_or(0, |it| it.len() + 1);
         fence + usize::from(self.comment) * "\n-->".len() + self.length_of_ends
     }
 }
@@ -276,27 +287,6 @@ fn element(text: &str) -> Option<&'static str> {
     let is_name = |it: char| it.is_ascii_alphanumeric() || it == '-';
     let name = text.split(|it| !is_name(it)).next()?;
     ELEMENTS.split(' ').find(|it| *it == name)
-}
-
-/// The marks of a block of code that begins with this line.
-fn begun(line: &str) -> Option<String> {
-    let marks = marks(line)?;
-    let rest = &line.trim_start()[marks.len()..];
-    let is_fence = marks.starts_with('~') || !rest.contains('`');
-    is_fence.then(|| marks.to_owned())
-}
-
-fn ends(line: &str, fence: &str) -> bool {
-    let is_longer = |marks: &str| marks.starts_with(fence) && line.trim() == marks;
-    marks(line).is_some_and(is_longer)
-}
-
-/// Three or more equal marks at the beginning of a line, which may be moved in a little.
-fn marks(line: &str) -> Option<&str> {
-    let text = line.trim_start_matches(' ');
-    let mark = text.chars().next().filter(|it| "`~".contains(*it))?;
-    let marks = &text[..text.len() - text.trim_start_matches(mark).len()];
-    (marks.len() >= 3 && line.len() - text.len() <= 3).then_some(marks)
 }
 
 #[cfg(test)]
@@ -392,6 +382,22 @@ mod tests {
             ("`<details>` and <details><b></details>", ""),
         ] {
             assert_eq!(closed(text), format!("{text}{closing}"));
+        }
+    }
+
+    #[test]
+    fn code_in_lists_and_quotes_is_closed_where_it_is() {
+        for (begin, within) in [("1. Fix:\n   ```rust\n", "   "), ("> - ~~~\n", ">   ")] {
+            let text = begin.to_owned() + &format!("{within}x\n").repeat(100);
+            let marks = &begin[begin.find(['`', '~']).expect("marks")..][..3];
+            let cut = cut_to(&text, 80);
+            assert!(cut.ends_with(&format!("x\n{within}{marks}")), "{cut}");
+        }
+        for whole in [
+            "- ```py\n  x = 1\n  ```\n",
+            "- a\n  ```\n  x\nends the list",
+        ] {
+            assert_eq!(closed(whole), whole);
         }
     }
 
