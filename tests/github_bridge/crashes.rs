@@ -180,7 +180,35 @@ async fn there_is_one_check_however_often_it_is_asked_for() -> Result<()> {
         // Where GitHub keeps what has ended another one takes its place.
         let made = world.done("POST /repos/octo/hello/check-runs");
         assert_eq!(made, 1 + usize::from(is_kept));
-        assert_eq!(world.done("PATCH /repos/octo/hello/check-runs"), 3);
+        let changed = world.done("PATCH /repos/octo/hello/check-runs");
+        assert_eq!(changed, 3 + usize::from(is_kept));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_check_that_github_does_not_open_again_is_neither_doubled_nor_left_green() -> Result<()> {
+    for is_refused in [false, true] {
+        let world = World::create().await?;
+        world.github.reopen_no_checks();
+        let _bridge = world.bridge().await?;
+        for (told, shown) in [
+            (Some("success"), "success"),
+            (None, "action_required"),
+            (None, "action_required"),
+            (Some("failure"), "failure"),
+            (None, "action_required"),
+            (Some("success"), "success"),
+        ] {
+            if is_refused && told.is_none() {
+                let request = "PATCH /repos/octo/hello/check-runs";
+                world.github.plan(request, [answer(422, "It has ended")]);
+            }
+            world.check(told).await?;
+            world.until_all_is_told(0).await;
+            assert_eq!(world.seen()["checks"][0]["conclusion"], shown);
+        }
+        assert_eq!(world.done("POST /repos/octo/hello/check-runs"), 1);
     }
     Ok(())
 }

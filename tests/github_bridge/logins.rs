@@ -23,6 +23,40 @@ async fn an_installation_logs_in_once_for_all_of_its_messages() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_token_is_used_until_five_minutes_before_its_end() -> Result<()> {
+    for (minutes, is_renewed) in [(8, false), (4, true)] {
+        let world = World::create().await?;
+        world.github.end_tokens_after(minutes);
+        let _bridge = world.bridge().await?;
+        for conclusion in [None, Some("success")] {
+            let check = check(REPOSITORY, 5, conclusion);
+            world.write("check", REPOSITORY, check).await?;
+        }
+        world.until_all_is_told(0).await;
+        let logins = world.done("POST /app/installations/5/access_tokens");
+        assert_eq!(logins > 1, is_renewed, "{minutes} minutes: {logins}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_enterprise_server_is_asked_everything_below_the_path_of_its_api() -> Result<()> {
+    let world = World::create().await?;
+    let api = format!("{}/api/v3", world.github.url());
+    let _bridge = GithubBridge::start(&world.db, &api).await?;
+    world.check(Some("success")).await?;
+    world.comment("summary", "A comment").await?;
+    world.review("COMMENT", "A review", json!([])).await?;
+    world.until_all_is_told(0).await;
+    assert_eq!(world.seen()["checks"][0]["conclusion"], "success");
+    for request in world.github.received() {
+        let is_below = request.what.matches("/api/v3/").count() == 1;
+        assert!(is_below, "{}", request.what);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_app_that_was_installed_anew_is_found_by_the_repository() -> Result<()> {
     let world = World::create().await?;
     let request = "POST /app/installations/5/access_tokens";

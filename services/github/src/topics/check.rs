@@ -41,7 +41,7 @@ impl Checks {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub struct Check {
     installation_id: Option<u64>,
     repository: Repository,
@@ -128,12 +128,13 @@ impl Check {
         {
             newest = Some(access.get(&self.path_of(id)).await?);
         }
-        let mut body = self.check_run();
         if let Some(newest) = newest
-            && self.update(access, &newest, &body).await?
+            && self.update(access, &newest).await?
         {
             return Ok(());
         }
+        // The first; or GitHub takes no change at all. Of several, people see the newest.
+        let mut body = self.check_run();
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);
         let answer = access.in_turn(Method::POST, &path, Some(&body)).await?;
@@ -145,17 +146,25 @@ impl Check {
         format!("/repos/{}/check-runs/{id}", self.repository)
     }
 
-    /// Changes one into this; gives whether GitHub has done so. It says that whoever is asked for a
-    /// check once more updates the one that has ended; but it has been seen to keep that as it is.
-    /// Then another of the name takes its place: of several, people see the newest.
-    async fn update(
-        &self,
-        access: &Access,
-        known: &CheckRun,
-        body: &Value,
-    ) -> Result<bool, Refusal> {
-        let path = self.path_of(known.id);
-        match access.in_turn(Method::PATCH, &path, Some(body)).await {
+    /// Changes one into this; gives whether GitHub has done so. One that has ended it may not open
+    /// again: that one gets the words of this, and a conclusion that lets nothing be merged.
+    async fn update(&self, access: &Access, known: &CheckRun) -> Result<bool, Refusal> {
+        let is_changed = self.change(access, known).await?;
+        if is_changed || self.status == Status::Completed {
+            return Ok(is_changed);
+        }
+        let undecided = Self {
+            status: Status::Completed,
+            conclusion: Some(Conclusion::ActionRequired),
+            ..self.clone()
+        };
+        undecided.change(access, known).await
+    }
+
+    /// Of one that has ended GitHub has been seen to answer that all is well, and to keep it.
+    async fn change(&self, access: &Access, known: &CheckRun) -> Result<bool, Refusal> {
+        let (path, body) = (self.path_of(known.id), self.check_run());
+        match access.in_turn(Method::PATCH, &path, Some(&body)).await {
             Ok(answer) if known.has_ended() => Ok(self.is_shown_by(&answer.json()?)),
             Ok(_) => Ok(true),
             Err(refusal) if known.has_ended() && refusal.is_about_content() => Ok(false),

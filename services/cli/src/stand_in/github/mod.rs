@@ -180,8 +180,13 @@ impl StandIn {
         lock(&self.book.world).readers.push(login.to_owned());
     }
 
-    /// From now on a check run that has ended is not opened again, nor gets another conclusion. Its
-    /// description says otherwise, but GitHub has been seen to do so.
+    /// From now on a check run that has ended is not opened again. GitHub's description says
+    /// otherwise, but it has been seen to do so.
+    pub fn reopen_no_checks(&self) {
+        lock(&self.book.world).reopens_no_checks = true;
+    }
+
+    /// From now on a check run that has ended is not opened again, nor gets another conclusion.
     pub fn keep_ended_checks(&self) {
         lock(&self.book.world).keeps_ended_checks = true;
     }
@@ -189,6 +194,11 @@ impl StandIn {
     /// From now on a check run is only found by its id, as one may be that was just made.
     pub fn let_lists_lag(&self) {
         lock(&self.book.world).lists_lag = true;
+    }
+
+    /// From now on the tokens of installations end after so many minutes.
+    pub fn end_tokens_after(&self, minutes: i64) {
+        lock(&self.book.world).life_of_tokens = Some(time::Duration::minutes(minutes));
     }
 
     /// An event that devart has not heard about; gives the number of the attempt.
@@ -206,9 +216,11 @@ impl AnswersHttp for Book {
     async fn answer(&self, request: Request<Incoming>) -> Answer {
         let (head, body) = request.into_parts();
         let body = read_body(body, LONGEST_REQUEST).await?;
+        // Where GitHub Enterprise Server has its API.
+        let path = head.uri.path().trim_start_matches("/api/v3");
         let asked = Asked {
             method: head.method.to_string(),
-            path: head.uri.path().to_owned(),
+            path: path.to_owned(),
             query: head.uri.query().unwrap_or_default().to_owned(),
             body: serde_json::from_slice(&body).unwrap_or_default(),
         };
@@ -223,7 +235,7 @@ impl AnswersHttp for Book {
         };
         let received = Received {
             at: Instant::now(),
-            what: format!("{} {}?{}", asked.method, asked.path, asked.query),
+            what: format!("{} {}?{}", asked.method, head.uri.path(), asked.query),
             authorization,
             body: asked.body,
             status: reply.as_ref().map(|it| it.status),

@@ -47,10 +47,14 @@ pub struct World {
     pub asked_again: Vec<u64>,
     /// Who may only read.
     pub readers: Vec<String>,
+    /// Whether a check run that has ended can only get another conclusion.
+    pub reopens_no_checks: bool,
     /// Whether a check run that has ended stays so, whatever it is told.
     pub keeps_ended_checks: bool,
     /// Whether lists have no check runs yet.
     pub lists_lag: bool,
+    /// If not an hour.
+    pub life_of_tokens: Option<time::Duration>,
     /// What people would notice now.
     pub news: Option<String>,
     last_id: u64,
@@ -278,7 +282,8 @@ impl World {
         let checks = self.checks.entry(repository.to_owned()).or_default();
         let known = checks.iter().position(|it| Some(it.id) == id);
         let ended = known.and_then(|at| checks[at].conclusion.clone());
-        let (status, conclusion) = match ended.filter(|_| self.keeps_ended_checks) {
+        let is_kept = self.keeps_ended_checks || self.reopens_no_checks && conclusion.is_none();
+        let (status, conclusion) = match ended.filter(|_| is_kept) {
             Some(ended) => ("completed".to_owned(), Some(ended)),
             None => (status, conclusion),
         };
@@ -340,9 +345,10 @@ impl World {
     }
 
     fn token(&mut self) -> Reply {
-        let in_an_hour = time::OffsetDateTime::now_utc() + time::Duration::HOUR;
+        let life = self.life_of_tokens.unwrap_or(time::Duration::HOUR);
+        let end = time::OffsetDateTime::now_utc() + life;
         let rfc3339 = time::format_description::well_known::Rfc3339;
-        let expires_at = in_an_hour.format(&rfc3339).unwrap_or_default();
+        let expires_at = end.format(&rfc3339).unwrap_or_default();
         let token = format!("token-of-the-stand-in-{:06}", self.next_id());
         let permissions = json!({"checks": "write", "pull_requests": "write", "metadata": "read"});
         Reply::new(
