@@ -5,9 +5,11 @@ use serde_json::json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
-use crate::support::queue::{Claim, claim_batch, complete, create, fail, start, status};
+use crate::support::queue::{
+    Claim, claim_batch, complete, create, create_many, fail, start, status,
+};
 use crate::support::wait::eventually;
-use crate::support::{Agent, Database, refusal, sqlstate};
+use crate::support::{Agent, Database, refusal, run_sql, sqlstate};
 
 async fn take(db: &Database, agent: &Agent, task_id: Uuid) -> Result<Claim> {
     let claim = start(&db.owner, task_id, agent.id).await?;
@@ -257,6 +259,30 @@ async fn a_chain_of_ten_thousand_is_made_and_cancelled() -> Result<()> {
             .fetch_one(&db.owner)
             .await?;
     assert_eq!(cancelled, 10_000);
+    Ok(())
+}
+
+#[tokio::test]
+async fn who_links_tasks_to_a_chain_does_not_walk_it_for_each() -> Result<()> {
+    for level in ["read committed", "repeatable read", "serializable"] {
+        let db = Database::create().await?;
+        create_many(&db.owner, 500).await?;
+        let mut session = db.session().await?;
+        let link = format!(
+            "begin isolation level {level};
+             insert into devart.task_dependencies (task_id, depends_on)
+             select * from (select id, lag(id) over (order by id) from devart.tasks) l
+             where l.lag is not null order by l.id"
+        );
+        run_sql(&mut session, link).await?;
+        let work: i64 = sqlx::query_scalar(
+            "select sum(idx_scan + n_tup_upd)::bigint from pg_stat_xact_user_tables
+             where relname in ('task_dependencies', 'dependency_order')",
+        )
+        .fetch_one(&mut session)
+        .await?;
+        assert!(work < 500 * 10, "{level}: {work}");
+    }
     Ok(())
 }
 

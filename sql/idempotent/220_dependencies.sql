@@ -72,15 +72,19 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off
 set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_may_close boolean := p_task_id = p_depends_on
+        or exists (select from devart.task_dependencies d where d.depends_on = p_task_id);
     v_sees_dependents boolean := current_setting('transaction_isolation') = 'read committed'
         or exists (select from devart.tasks t where t.id = p_task_id and t.created_at = now());
 begin
-    if v_sees_dependents and p_task_id <> p_depends_on
-       and not exists (
-           select from devart.task_dependencies d where d.depends_on = p_task_id) then
+    if v_sees_dependents and not v_may_close then
         return;
     end if;
-    update devart_private.dependency_order o set changes = o.changes + 1 where o.only_row;
+    update devart_private.dependency_order o set changed_by = pg_current_xact_id()
+    where o.only_row and o.changed_by is distinct from pg_current_xact_id();
+    if not v_may_close then
+        return;
+    end if;
     if exists (
         with recursive upstream (task_id) as (
             select p_depends_on

@@ -32,6 +32,12 @@ set search_path = pg_catalog, pg_temp as $$
     )
 $$;
 
+create or replace function devart_private.why_draft_waits()
+returns text language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select 'it is a draft: its review begins when it is ready'
+$$;
+
 -- What names a repository or a pull request, as short as an index wants it: a long text as its
 -- digest, since two that begin alike are not the same.
 create or replace function devart_private.github_name(p_name text)
@@ -157,6 +163,11 @@ begin
     v_has_moved := coalesce(v_before.about ->> 'base_ref' <> v_about ->> 'base_ref', false);
     update devart_private.pull_requests p
     set head_sha = v_head, updated_at = v_at, is_closed = v_action = 'closed',
+        -- Of events of one second, that which changes it knows best.
+        is_draft = case
+            when v_action = 'converted_to_draft' then true
+            when v_action in ('synchronize', 'edited') and v_at = p.updated_at then p.is_draft
+            else coalesce(p_payload #> '{pull_request,draft}' = 'true', false) end,
         changed_at = case when v_before.head_sha = v_head and not v_has_moved
             then coalesce(p.changed_at, v_at) else v_at end,
         head_before = coalesce(
@@ -183,8 +194,7 @@ begin
     why_not := case
         when v_end is not null
             then v_end || case when v_has_cancelled then ': its review was cancelled' else '' end
-        when p_payload #> '{pull_request,draft}' = 'true'
-            then 'it is a draft: its review begins when it is ready'
+        when pull_request.is_draft then devart_private.why_draft_waits()
     end;
 end
 $$;
@@ -360,6 +370,7 @@ set search_path = pg_catalog, pg_temp as $$
         when p_pull_request.about is null or p_pull_request.head_sha <> p_head
             then 'devart knows no such pull request yet: the next push begins a review'
         when p_pull_request.is_closed then 'the pull request is closed'
+        when p_pull_request.is_draft then devart_private.why_draft_waits()
         when p_at < p_pull_request.changed_at and exists (
             select from devart_private.github_links l
             where l.pull_request_id = p_pull_request.id and l.head_sha = p_pull_request.head_sha)

@@ -172,7 +172,8 @@ begin
 end
 $$;
 
--- Cancels what is left of the reviews of these pull requests. Returns whether there was anything.
+-- Cancels what is left of the reviews of these pull requests, with what agents have made below
+-- them. Returns whether there was anything.
 create or replace function devart_private.cancel_reviews(
     p_pull_request_ids bigint[], p_reason text
 )
@@ -180,10 +181,16 @@ returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_open uuid[] := array(
-        select t.id
-        from devart_private.github_links l join devart.tasks t on t.id = l.task_id
-        where l.pull_request_id = any (p_pull_request_ids)
-          and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
+        with recursive work (id, status) as (
+            select t.id, t.status
+            from devart_private.github_links l join devart.tasks t on t.id = l.task_id
+            where l.pull_request_id = any (p_pull_request_ids)
+              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+            union
+            select c.id, c.status from work w cross join lateral (
+                select c.id, c.status from devart.tasks c where c.parent_task_id = w.id offset 0) c
+        )
+        select w.id from work w where w.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
     v_has_cancelled boolean;
     v_has_ended_runs boolean;
 begin

@@ -5,7 +5,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{World, event};
-use crate::support::queue::{claim, complete, status};
+use crate::support::queue::{claim, complete, create, status};
 use crate::support::run_sql;
 
 fn with(mut payload: Value, pointer: &str, value: Value) -> Value {
@@ -35,8 +35,44 @@ async fn a_draft_waits_until_it_is_ready() -> Result<()> {
     let (status, reason) = world.tell(draft).await?;
     assert_eq!(status, "ignored");
     assert!(reason.contains("draft"), "{reason}");
+    let asked = world.deliver("issue_comment", comment("/review", "OWNER")?);
+    let asked = asked.await?;
+    assert_eq!(asked["reason"], json!(reason), "{asked}");
     let ready = world.tell(event(1, "ready_for_review", "a", 2)?).await?;
     assert_eq!(ready.0, "accepted");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_late_push_of_the_same_second_makes_no_draft_of_what_is_ready() -> Result<()> {
+    let world = World::create().await?;
+    world.tell(event(1, "ready_for_review", "a", 1)?).await?;
+    let push = event(1, "synchronize", "a", 1)?;
+    world
+        .tell(with(push, "/pull_request/draft", json!(true)))
+        .await?;
+    complete(&world.db.owner, &world.take().await?).await?;
+    let asked = world.deliver("issue_comment", comment("/review", "OWNER")?);
+    assert_eq!(asked.await?["status"], "accepted");
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_an_agent_has_made_below_a_review_ends_with_it() -> Result<()> {
+    for (action, head) in [("closed", "a"), ("synchronize", "b")] {
+        let world = World::create().await?;
+        let mut lowest = world.under_review(1, "a").await?.task_id;
+        let mut below = Vec::new();
+        for _ in 0..2 {
+            let part = json!({"title": "part", "parent_task_id": lowest});
+            lowest = create(&world.db.owner, part).await?;
+            below.push(lowest);
+        }
+        world.tell(event(1, action, head, 2)?).await?;
+        for id in below {
+            assert_eq!(status(&world.db.owner, id).await?, "CANCELLED", "{action}");
+        }
+    }
     Ok(())
 }
 
