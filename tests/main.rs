@@ -4,6 +4,7 @@
 //! Needs the extension installed (`devart setup`) and the services built
 //! (`cargo build --release --bins`); `make test` does both.
 
+mod rows_by_hand;
 mod support;
 
 mod agent_shares;
@@ -137,6 +138,7 @@ mod task_lists;
 mod task_messages;
 mod task_release;
 mod task_tokens;
+mod tasks_in_hand;
 mod telegram;
 mod time_ranges;
 mod tokens;

@@ -136,6 +136,58 @@ async fn over_http_a_key_lasts_as_long_as_its_task() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn the_key_of_a_replay_lasts_as_long_as_the_task_that_it_made() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let http = api.client(db.person("supervisor").await?);
+    let task = json!({"title": "t"});
+    let (one, other) = (
+        create(&db.owner, task.clone()).await?,
+        create(&db.owner, task).await?,
+    );
+    let replay = async |id: Uuid, body: Value| -> Result<Answer> {
+        forget_answers(&db).await?;
+        let request = http.request(Method::POST, &format!("/api/tasks/{id}/replay"));
+        send(request.header("idempotency-key", "k").json(&body)).await
+    };
+    let first = replay(one, json!({})).await?.expect(201);
+    assert_eq!(replay(one, json!({})).await?.expect(201)["id"], first["id"]);
+    for (id, body) in [(other, json!({})), (one, json!({"payload": {"a": 1}}))] {
+        assert_eq!(replay(id, body).await?.problem(409), "duplicate");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_key_of_an_insert_names_one_request_too() -> Result<()> {
+    let db = Database::create().await?;
+    let mut session = db.session_as(db.person("supervisor").await?).await?;
+    let id: Uuid = sqlx::query_scalar(
+        "insert into devart.tasks (title, payload, priority, estimated_cost_usd, idempotency_key)
+         values ('t', '[1]', 'LOW', 0.0000001, 'k') returning id",
+    )
+    .fetch_one(&mut session)
+    .await?;
+    let request = json!({
+        "title": "t", "payload": [1], "priority": "LOW", "estimated_cost_usd": "0.0000001",
+        "idempotency_key": "k",
+    });
+    assert_eq!(create(&mut session, request.clone()).await?, id);
+    for (name, value) in [
+        ("payload", json!([2])),
+        ("priority", json!("HIGH")),
+        ("estimated_cost_usd", json!("1")),
+        ("run_at", json!("2999-01-01T00:00:00Z")),
+        ("needs_approval", json!(true)),
+    ] {
+        let mut other = request.clone();
+        other[name] = value;
+        assert_eq!(sqlstate(&create(&mut session, other).await), "23505");
+    }
+    Ok(())
+}
+
 /// What the agent of an attempt at the parent asks for; the answer's status and id.
 async fn child(agent: &Http, parent: Uuid, key: &str, body: Value) -> Result<(u16, Value)> {
     let mut child = json!({"title": "child", "parent_task_id": parent, "timeout_seconds": 60});

@@ -119,7 +119,8 @@ async fn private_columns_of_times_have_their_range_too() -> Result<()> {
             "agent_api_keys_expires_at_check",
         ),
         (
-            "insert into devart.approvals (subject, subject_id, digest, expires_at)
+            "set role devart_owner;
+             insert into devart.approvals (subject, subject_id, digest, expires_at)
              values ('task', gen_random_uuid(), '', '{at}')"
                 .to_owned(),
             "approvals_expires_at_check",

@@ -401,3 +401,8 @@ CREATE  FUNCTION devart_private."require_same_by_now"(
 STABLE PARALLEL UNSAFE
 LANGUAGE c
 AS 'MODULE_PATHNAME', 'require_same_by_now_wrapper';
+
+CREATE FUNCTION devart_private."check_row_by_hand"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'check_row_by_hand_wrapper';

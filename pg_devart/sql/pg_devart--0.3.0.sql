@@ -607,6 +607,11 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'wake_wrapper';
 
+CREATE FUNCTION devart_private."check_row_by_hand"()
+	RETURNS TRIGGER
+	LANGUAGE c
+	AS 'MODULE_PATHNAME', 'check_row_by_hand_wrapper';
+
 CREATE FUNCTION devart_private."forget_cached"()
 	RETURNS TRIGGER
 	LANGUAGE c

@@ -7,6 +7,7 @@
 mod agents;
 mod api_keys;
 mod approvals;
+mod by_hand;
 mod caller;
 mod error;
 mod ids;
@@ -37,5 +38,8 @@ pgrx::pg_module_magic!(name, version);
 #[pg_guard]
 pub extern "C-unwind" fn _PG_init() {
     wake::init();
+    if pg::worker::server_starts() {
+        tasks::asked_for::request();
+    }
     pg::planner::install();
 }

@@ -97,7 +97,7 @@ begin
         end if;
     end if;
     if v_is_known then
-        -- One made by an insert, or before there were digests, tells only its title.
+        -- One from before there were digests tells only its title.
         if v_task.id is null or v_task.title operator(pg_catalog.<>) create_task.title
            and v_task.request_digest is null
            or v_task.request_digest operator(pg_catalog.<>) v_digest then

@@ -152,7 +152,7 @@ grant execute on function
     devart.overview(), devart.health(), devart.webhook_deliveries(uuid, int),
     devart.task_messages(uuid),
     devart.task_counts(devart.task_priority, uuid, uuid, boolean, devart.task_trust),
-    devart.replay_task(uuid, jsonb), devart.change_tasks(uuid[], text, text),
+    devart.replay_task(uuid, jsonb, text), devart.change_tasks(uuid[], text, text),
     devart.agent_keys(uuid), devart.agent_activity(uuid[], timestamptz),
     devart.snooze(uuid, timestamptz), devart.saved_views(), devart.save_view(text, text, text),
     devart.delete_view(uuid), devart.audit_entries(text, text, text, bigint, int),

@@ -11,7 +11,7 @@ mod functions;
 mod operations;
 mod requests;
 mod sensible;
-mod things;
+pub mod things;
 mod values;
 
 /// What this run's combinations are drawn by, told when the test fails.

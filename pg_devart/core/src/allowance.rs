@@ -1,33 +1,43 @@
 //! How much may be handed out before it is counted again what somebody has.
 
-/// Of what is left, this part may go without another count.
-const PART: usize = 8;
-/// A count is good for so long, in microseconds: others hand out, too.
+/// A count is good for so long, in microseconds: the limit may be changed.
 const GOOD_FOR_US: i64 = 1_000_000;
+
+/// What somebody has asked for, through whomever.
+#[derive(Debug, Clone, Copy)]
+pub struct Asked {
+    /// Begins again at 0 some day.
+    pub ever: u64,
+    /// Of that, what is just being handed out, and a count may miss.
+    pub under_way: usize,
+}
 
 /// What may go without another count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Allowance {
     left: usize,
+    /// At the count.
+    ever: u64,
     until_us: i64,
 }
 
 impl Allowance {
     /// After a count that found so much `left`, in the limit, at this time in microseconds.
-    pub fn of(left: usize, now_us: i64) -> Self {
+    pub fn of(left: usize, asked: Asked, now_us: i64) -> Self {
         Allowance {
-            left: left / PART,
+            left: left.saturating_sub(asked.under_way),
+            ever: asked.ever,
             until_us: now_us.saturating_add(GOOD_FOR_US),
         }
     }
 
-    /// Whether so many can go without another count.
-    pub fn covers(self, wanted: usize, now_us: i64) -> bool {
-        wanted <= self.left && now_us < self.until_us
-    }
-
-    pub fn use_up(&mut self, taken: usize) {
-        self.left = self.left.saturating_sub(taken);
+    /// How many more fit, even if all that was asked for since the count was had and is kept.
+    pub fn room(self, asked: Asked, now_us: i64) -> usize {
+        let since = asked.ever.wrapping_sub(self.ever) as usize;
+        match now_us < self.until_us {
+            true => self.left.saturating_sub(since),
+            false => 0,
+        }
     }
 }
 
@@ -35,27 +45,30 @@ impl Allowance {
 mod tests {
     use super::*;
 
-    #[test]
-    fn far_from_the_limit_many_go_without_a_count() {
-        let mut allowance = Allowance::of(800, 0);
-        assert!(allowance.covers(100, 0));
-        assert!(!allowance.covers(101, 0));
-        allowance.use_up(60);
-        assert!(allowance.covers(40, 0));
-        assert!(!allowance.covers(41, 0));
+    fn asked(ever: u64, under_way: usize) -> Asked {
+        Asked { ever, under_way }
     }
 
     #[test]
-    fn near_the_limit_each_is_counted() {
-        for left in 0..PART {
-            assert!(!Allowance::of(left, 0).covers(1, 0), "{left} left");
+    fn what_anybody_has_asked_for_since_the_count_is_gone() {
+        let allowance = Allowance::of(100, asked(7, 0), 0);
+        for (ever, room) in [(7, 100), (67, 40), (200, 0), (0, 0)] {
+            assert_eq!(allowance.room(asked(ever, 0), 0), room);
+        }
+    }
+
+    #[test]
+    fn so_is_what_was_under_way_then() {
+        for (under_way, room) in [(30, 70), (130, 0)] {
+            let asked = asked(500, under_way);
+            assert_eq!(Allowance::of(100, asked, 0).room(asked, 0), room);
         }
     }
 
     #[test]
     fn a_count_grows_old() {
-        let allowance = Allowance::of(800, 5);
-        assert!(allowance.covers(1, 4 + GOOD_FOR_US));
-        assert!(!allowance.covers(1, 5 + GOOD_FOR_US));
+        let allowance = Allowance::of(800, asked(0, 0), 5);
+        assert_eq!(allowance.room(asked(0, 0), 4 + GOOD_FOR_US), 800);
+        assert_eq!(allowance.room(asked(0, 0), 5 + GOOD_FOR_US), 0);
     }
 }

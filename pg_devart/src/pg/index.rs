@@ -137,6 +137,17 @@ impl Index {
         self.scan_seeing(session, Sees::Itself, purpose, keys, work)
     }
 
+    /// The same for reading, also of what open transactions have written: a row that one of them
+    /// changes comes twice.
+    pub fn scan_uncommitted<R>(
+        &self,
+        session: &Session,
+        keys: usize,
+        work: impl FnOnce(&mut Scan) -> R,
+    ) -> R {
+        self.scan_seeing(session, Sees::Uncommitted, Purpose::Read, keys, work)
+    }
+
     fn scan_seeing<R>(
         &self,
         _session: &Session,
@@ -151,13 +162,21 @@ impl Index {
             pg_sys::CommandCounterIncrement();
             let snapshot = match sees {
                 Sees::Now if snapshot::may_look_past_its_own() => pg_sys::GetLatestSnapshot(),
-                Sees::Now | Sees::Itself => pg_sys::GetTransactionSnapshot(),
+                _ => pg_sys::GetTransactionSnapshot(),
             };
             pg_sys::PushActiveSnapshot(snapshot);
             let table = pg_sys::table_open(self.oid_of(self.table), purpose.table_lock());
             let index = pg_sys::index_open(self.oid_of(self.name), ACCESS_SHARE);
             usable::check(table, index, keys);
-            let mut scan = Scan::begin(table, index, keys);
+            let mut dirty = pg_sys::SnapshotData {
+                snapshot_type: pg_sys::SnapshotType::SNAPSHOT_DIRTY,
+                ..Default::default()
+            };
+            let seen = match sees {
+                Sees::Uncommitted => &raw mut dirty,
+                Sees::Now | Sees::Itself => pg_sys::GetActiveSnapshot(),
+            };
+            let mut scan = Scan::begin(table, index, seen, keys);
             let result = work(&mut scan);
             scan.end();
             pg_sys::index_close(index, NO_LOCK);
@@ -220,6 +239,8 @@ enum Sees {
     Itself,
     /// Those that a transaction would that began now; and this one's own.
     Now,
+    /// Those, and what open transactions have written.
+    Uncommitted,
 }
 
 /// What rows are looked for.
@@ -258,13 +279,18 @@ pub enum Locked {
 }
 
 impl Scan {
-    unsafe fn begin(table: pg_sys::Relation, index: pg_sys::Relation, keys: usize) -> Self {
-        // SAFETY: both are open, and a snapshot is active.
+    unsafe fn begin(
+        table: pg_sys::Relation,
+        index: pg_sys::Relation,
+        snapshot: pg_sys::Snapshot,
+        keys: usize,
+    ) -> Self {
+        // SAFETY: both are open, and the snapshot outlives the scan.
         unsafe {
             Scan {
                 table,
                 index,
-                descriptor: begin_scan(table, index, keys as i32),
+                descriptor: begin_scan(table, index, snapshot, keys as i32),
                 found: pg_sys::table_slot_create(table, std::ptr::null_mut()),
             }
         }
@@ -343,11 +369,11 @@ impl Scan {
 unsafe fn begin_scan(
     table: pg_sys::Relation,
     index: pg_sys::Relation,
+    snapshot: pg_sys::Snapshot,
     keys: i32,
 ) -> pg_sys::IndexScanDesc {
-    // SAFETY: the caller has both open, and a snapshot is active.
+    // SAFETY: the caller has both open, and the snapshot outlives the scan.
     unsafe {
-        let snapshot = pg_sys::GetActiveSnapshot();
         #[cfg(not(feature = "pg18"))]
         return pg_sys::index_beginscan(table, index, snapshot, keys, 0);
         #[cfg(feature = "pg18")]

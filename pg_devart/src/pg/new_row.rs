@@ -12,8 +12,23 @@ use crate::pg::{columns, labels};
 pub struct NewRow {
     tuple: pg_sys::HeapTuple,
     descriptor: pg_sys::TupleDesc,
+    owner: pg_sys::Oid,
     changed: Vec<i32>,
     values: Vec<pg_sys::Datum>,
+}
+
+/// A column of a [`NewRow`]'s table.
+pub struct Column<'r>(&'r pg_sys::FormData_pg_attribute);
+
+impl Column<'_> {
+    pub fn name(&self) -> &str {
+        pg_sys::name_data_to_str(&self.0.attname)
+    }
+
+    /// Of one that was dropped: no type's.
+    pub fn sql_type(&self) -> pg_sys::Oid {
+        self.0.atttypid
+    }
 }
 
 impl NewRow {
@@ -35,21 +50,49 @@ impl NewRow {
 
     fn on(tuple: pg_sys::HeapTuple, data: &pg_sys::TriggerData) -> Self {
         assert!(!tuple.is_null(), "not a trigger for each row");
+        // SAFETY: while the trigger runs, its table is open.
+        let (descriptor, owner) = unsafe {
+            let table = &*data.tg_relation;
+            (table.rd_att, (*table.rd_rel).relowner)
+        };
         NewRow {
             tuple,
-            // SAFETY: while the trigger runs, its table is open.
-            descriptor: unsafe { (*data.tg_relation).rd_att },
+            descriptor,
+            owner,
             changed: Vec::new(),
             values: Vec::new(),
         }
     }
 
+    /// Whether the table's owner writes it, as devart's own functions do.
+    pub fn is_written_by_owner(&self) -> bool {
+        // SAFETY: reads a variable of the session.
+        self.owner == unsafe { pg_sys::GetUserId() }
+    }
+
+    pub fn columns(&self) -> impl Iterator<Item = Column<'_>> {
+        // SAFETY: the descriptor has so many, and lives while the trigger runs.
+        unsafe {
+            (1..=(*self.descriptor).natts)
+                .map(|number| Column(&*columns::attribute(self.descriptor, number)))
+        }
+    }
+
     /// The value of a column, `None` for SQL null. Raises 42804 for a column of another type.
     pub fn get<T: FromDatum + IntoDatum>(&self, column: &'static CStr) -> Option<T> {
+        self.value(self.number::<T>(column))
+    }
+
+    /// The same of one of [`NewRow::columns`], whose type must be that of `T`.
+    pub fn at<T: FromDatum + IntoDatum>(&self, column: &Column) -> Option<T> {
+        assert_eq!(column.sql_type(), T::type_oid(), "{}", column.name());
+        self.value(column.0.attnum.into())
+    }
+
+    fn value<T: FromDatum>(&self, number: i32) -> Option<T> {
         let mut is_null = false;
         // SAFETY: the tuple belongs to the descriptor; both live while the trigger runs.
         unsafe {
-            let number = self.number::<T>(column);
             let datum = pg_sys::SPI_getbinval(self.tuple, self.descriptor, number, &mut is_null);
             T::from_datum(datum, is_null)
         }

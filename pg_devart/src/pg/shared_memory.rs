@@ -6,7 +6,7 @@ use pgrx::{PgAtomic, PgLwLock};
 
 /// A place for atomics. No other memory of the server may have its name.
 pub const fn atomic<T>(name: &'static CStr) -> PgAtomic<T> {
-    // SAFETY: devart's names begin with "devart", and its few places are all in wake/shared.rs.
+    // SAFETY: devart's names begin with "devart"; its places are in wake/shared.rs and asked_for.rs.
     unsafe { PgAtomic::new(name) }
 }
 

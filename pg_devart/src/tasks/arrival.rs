@@ -11,13 +11,13 @@ use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-use super::{estimate, runnable, trust, waits};
-use crate::caller;
+use super::{estimate, request_digest, runnable, trust, waits};
 use crate::error::Error;
 use crate::pg::clock;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, statement};
+use crate::{by_hand, caller};
 
 /// The lane of tasks that require nothing; the first one that sql/incremental makes.
 const GENERAL_LANE: i32 = 1;
@@ -46,13 +46,15 @@ mod devart_private {
     /// Before insert on devart.tasks, for each row: gives it priority, lane, status, creator and
     /// trust, and rounds its estimate up.
     ///
-    /// Errors: 22023 `run_at` is no sensible time, 55000 IN_PROGRESS without a lease, WAITING.
+    /// Errors: 22023 a time without sense, 55000 IN_PROGRESS without a lease, WAITING.
     #[pg_trigger]
     fn tasks_before_insert<'a>(
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
         let mut row = NewRow::of(trigger);
         check_run_at(&row);
+        by_hand::check(trigger);
+        request_digest::fill_in(&mut row);
         estimate::round_up(&mut row);
         set_priority(trigger, &mut row);
         set_lane(trigger, &mut row);

@@ -74,18 +74,17 @@ fn claim(
         if !replayed.is_empty() {
             return Ok(begin(&worker, replayed));
         }
-        let max_tasks = in_hand::room(session, agent_id, max_tasks as usize);
+        let room = in_hand::room(session, agent_id, max_tasks as usize);
         let declined = declined::by(session, agent_id);
-        if max_tasks == 0 || declined.len() >= declined::TOO_MANY {
+        if room.tasks == 0 || declined.len() >= declined::TOO_MANY {
             return Ok(Vec::new());
         }
         let wanted = Wanted {
-            max_tasks,
+            max_tasks: room.tasks,
             claim_key,
             declined,
         };
         let claimed = take(session, &worker, &wanted);
-        in_hand::took(agent_id, claimed.len());
         for task in &claimed {
             stops::began(claimed::work(&worker, task), &worker.stops);
         }

@@ -16,6 +16,7 @@ use pgrx::prelude::*;
 use super::dependents::DEPENDENTS;
 use super::events::{self, Event};
 use super::{next_mover, reports, runs, sandboxes, trust, waits};
+use crate::by_hand;
 use crate::pg::index::Key;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
@@ -96,11 +97,12 @@ mod devart_private {
     /// lets the run of a workflow go on, asks people about a task that needs them, writes messages for
     /// agents that are pushed to, ends sandboxes, frees money, and tells of the task on its pull request.
     ///
-    /// Errors: 23514 nothing would ever move the task on.
+    /// Errors: 22023 a time without sense, 23514 nothing would ever move the task on.
     #[pg_trigger]
     fn tasks_after_status_change<'a>(
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
+        by_hand::check(trigger);
         let (old, new) = (NewRow::replaced(trigger), NewRow::of(trigger));
         let (from, to): (Label, Label) = (old.required(c"status"), new.required(c"status"));
         let status = status_of(to);

@@ -1,17 +1,18 @@
 //! How many tasks an agent may have in hand (`max_tasks_in_hand`), so that one agent does not take
 //! all there are.
 //!
-//! Counting at each claim would cost as much as the claim. So a session counts, and then hands out
-//! an eighth of what is left before it counts again, within a second: exact near the limit.
+//! Counting at each claim would cost as much as the claim. So a session counts, and again only when
+//! the agent has asked, through all sessions, for what was left then; or after a second.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use devart_core::allowance::Allowance;
+use devart_core::allowance::{Allowance, Asked};
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
+use super::asked_for::{self, Asking};
 use crate::caller;
 use crate::pg::clock;
 use crate::pg::index::{Index, Key, Purpose};
@@ -40,25 +41,35 @@ fn room_for_tasks() -> Result<i32, ErrorReport> {
     Ok(i32::try_from(left).unwrap_or(i32::MAX))
 }
 
-/// How many of the `wanted` tasks the agent may take now.
-pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> usize {
-    let now_us = clock::now_us();
-    let known = ALLOWANCES.with_borrow(|known| known.get(&agent_id).copied());
-    if known.is_some_and(|known| known.covers(wanted, now_us)) {
-        return wanted;
-    }
-    let left = left(session, agent_id);
-    remember(agent_id, Allowance::of(left, now_us));
-    wanted.min(left)
+/// How many tasks an agent may take. To be kept until it has them: nobody else is given that room.
+pub struct Room {
+    pub tasks: usize,
+    _asking: Option<Asking>,
 }
 
-/// The agent has taken so many.
-pub fn took(agent_id: Uuid, tasks: usize) {
-    ALLOWANCES.with_borrow_mut(|known| {
-        if let Some(allowance) = known.get_mut(&agent_id) {
-            allowance.use_up(tasks);
-        }
-    });
+/// For as many of the `wanted` tasks as the agent may take now.
+pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
+    let asking = asked_for::begin(agent_id, wanted);
+    let room = match &asking {
+        Some(asking) => allowed(session, agent_id, wanted, asking.before),
+        None => left(session, agent_id),
+    };
+    Room {
+        tasks: wanted.min(room),
+        _asking: asking,
+    }
+}
+
+/// By the last count, if that leaves enough; else by a new one.
+fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asked: Asked) -> usize {
+    let now_us = clock::now_us();
+    let known = ALLOWANCES.with_borrow(|known| known.get(&agent_id).copied());
+    if known.is_some_and(|known| known.room(asked, now_us) >= wanted) {
+        return wanted;
+    }
+    let counted = Allowance::of(left(session, agent_id), asked, now_us);
+    remember(agent_id, counted);
+    counted.room(asked, now_us)
 }
 
 fn remember(agent_id: Uuid, allowance: Allowance) {
@@ -87,14 +98,16 @@ pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
     })
 }
 
-/// How many tasks the agent has, at most `limit`.
+/// How many tasks the agent has, or is getting in transactions that are open; at most `limit`.
 fn count(session: &Session, agent_id: Uuid, limit: usize) -> usize {
-    IN_PROGRESS.scan(session, Purpose::Read, 1, |scan| {
+    IN_PROGRESS.scan_uncommitted(session, 1, |scan| {
         scan.seek(&[Key::equals(agent_id)]);
-        let mut tasks = 0;
-        while tasks < limit && scan.next().is_some() {
-            tasks += 1;
+        let mut tasks: HashSet<Uuid> = HashSet::new();
+        while tasks.len() < limit
+            && let Some(task) = scan.next()
+        {
+            tasks.insert(task.required(c"id"));
         }
-        tasks
+        tasks.len()
     })
 }

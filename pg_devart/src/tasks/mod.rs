@@ -21,6 +21,7 @@ mod passed_over;
 mod queue;
 mod release;
 mod reports;
+mod request_digest;
 mod runnable;
 mod runs;
 mod sandboxes;
@@ -29,6 +30,7 @@ mod start;
 mod waits;
 mod worker;
 
+pub mod asked_for;
 pub mod fence;
 pub mod lease_refusal;
 pub mod lease_token;

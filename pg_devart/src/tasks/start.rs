@@ -54,8 +54,8 @@ hands_out_tasks! {
                 stops::began(claimed::work(&worker, &task), &worker.stops);
                 return Ok(Some(task));
             }
-            let has_room = in_hand::room(session, agent_id, 1) > 0;
-            if !has_room || declined::keeps(session, agent_id, task_id) {
+            let room = in_hand::room(session, agent_id, 1);
+            if room.tasks == 0 || declined::keeps(session, agent_id, task_id) {
                 return Ok(None);
             }
             let started = START.with(|statement| {
@@ -72,7 +72,6 @@ hands_out_tasks! {
                 let started = Claimed::read(&mut RowReader::of(&rows.first()?));
                 hand_out(session, started, agent_id)
             });
-            in_hand::took(agent_id, usize::from(started.is_some()));
             if let Some(task) = &started {
                 stops::began(claimed::work(&worker, task), &worker.stops);
             }

@@ -85,10 +85,16 @@ pub async fn messages(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<TaskM
 }
 
 /// Does a task once more, as a new one.
-pub async fn replay(db: &mut PgConnection, id: Uuid, replay: &Replay) -> sqlx::Result<Task> {
+pub async fn replay(
+    db: &mut PgConnection,
+    id: Uuid,
+    replay: &Replay,
+    key: Option<&str>,
+) -> sqlx::Result<Task> {
     sqlx::query_as(super::tasks::REPLAY)
         .bind(id)
         .bind(replay.payload.as_ref().map(GivenJson::argument))
+        .bind(key)
         .fetch_one(db)
         .await
 }

@@ -74,7 +74,7 @@ const TRUST: &str = concat!(
 pub const REPLAY: &str = concat!(
     "select ",
     task_columns!(),
-    " from devart.replay_task($1, $2)"
+    " from devart.replay_task($1, $2, $3)"
 );
 
 const UNFLAG: &str = concat!(

@@ -104,8 +104,11 @@ async fn messages(session: Session, Id(id): Id) -> ApiResult<Json<TaskMessages>>
     request_body = Replay, responses((status = 201, body = Task), Problems),
 )]
 async fn replay(Id(id): Id, change: Change<Replay>) -> ApiResult<Response> {
+    let key = change.idempotency_key().map(str::to_owned);
     change
-        .run(async |db, replay| Reply::created(&data::boards::replay(db, id, &replay).await?))
+        .run(async |db, replay| {
+            Reply::created(&data::boards::replay(db, id, &replay, key.as_deref()).await?)
+        })
         .await
 }
 
