@@ -113,6 +113,34 @@ async fn what_reads_of_a_skipped_template_reads_null() -> Result<()> {
     Ok(())
 }
 
+/// A schema that leads through so many references, each 20 parts deep, for each level of a value.
+fn winding(references: usize) -> Value {
+    let part = |n: usize| {
+        let next = json!({"$ref": format!("#/$defs/{}", n + 1)});
+        let wound = (0..20).fold(next, |inner, _| json!({"allOf": [inner]}));
+        (n.to_string(), wound)
+    };
+    let mut parts: serde_json::Map<_, _> = (0..references).map(part).collect();
+    let last = json!({"additionalProperties": {"$ref": "#/$defs/0"}});
+    parts.insert(references.to_string(), last);
+    json!({"$defs": parts, "$ref": "#/$defs/0"})
+}
+
+#[tokio::test]
+async fn no_schema_takes_more_stack_than_there_is() -> Result<()> {
+    let world = World::create().await?;
+    let apply = async |references| {
+        let (schema, templates) = (winding(references), [template("a", json!({}))]);
+        let workflow = json!({"name": "w", "variables_schema": schema, "templates": templates});
+        world.apply(workflow).await
+    };
+    let deepest = (0..60).fold(json!({}), |inner, _| json!({"a": inner}));
+    world.trigger(apply(3).await?, deepest).await?;
+    let refused = refusal(apply(4).await);
+    assert!(refused.contains("too deep"), "{refused}");
+    Ok(())
+}
+
 #[tokio::test]
 async fn variables_are_told_by_their_names_and_may_be_left_out() -> Result<()> {
     let world = World::create().await?;

@@ -206,6 +206,32 @@ async fn variables_are_checked_and_filled_in_before_anything_is_made() -> Result
 }
 
 #[tokio::test]
+async fn variables_and_their_defaults_are_found_wherever_a_schema_has_them() -> Result<()> {
+    let world = World::create().await?;
+    let schema = json!({
+        "allOf": [{"properties": {"n": {"default": 3}}}],
+        "anyOf": [{"properties": {"maybe": {}}}],
+        "properties": {"files": {"items": {
+            "properties": {"mode": {"default": "r"}}, "additionalProperties": false,
+        }}},
+    });
+    let apply = async |title: &str| {
+        let templates = [template("a", json!({"title_template": title}))];
+        let workflow = json!({"name": "w", "variables_schema": schema, "templates": templates});
+        world.apply(workflow).await
+    };
+    for undeclared in ["typo", "files.0.typo"] {
+        let refused = refusal(apply(&format!("{{{{ variables.{undeclared} }}}}")).await);
+        assert!(refused.contains(undeclared), "{refused}");
+    }
+    let title = "{{ variables.n }} {{ variables.files.0.mode }} {{ variables.maybe }}";
+    let workflow_id = apply(title).await?;
+    let variables = json!({"files": [{}], "maybe": "m"});
+    world.trigger(workflow_id, variables).await?;
+    world.finish("3 r m", json!(null)).await
+}
+
+#[tokio::test]
 async fn only_an_active_version_can_be_started() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([template("a", json!({}))])).await?;

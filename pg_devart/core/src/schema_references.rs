@@ -9,6 +9,11 @@ use serde_json::Value;
 /// About as many parts as a schema of 32 KiB can have without references.
 const MOST_PARTS: usize = 5000;
 
+/// A validator goes down so far on its stack, and where a reference leads back, as far again for
+/// each level of a value.
+const DEEPEST: usize = 128;
+
+const TOO_DEEP: &str = "is too deep with all its references followed";
 const TOO_LARGE: &str = "is too large with all its references followed";
 const LOOPS: &str = "may have only one reference that leads back to where it is";
 const STRANGE: &str = "must refer to its own parts, and like #/$defs/name";
@@ -21,6 +26,7 @@ pub fn check(schema: &Value) -> Result<(), &'static str> {
     let mut walk = Walk {
         schema,
         parts: 0,
+        depth: 0,
         open: Vec::new(),
         loops: Vec::new(),
         has_references: false,
@@ -54,6 +60,8 @@ struct Walk<'a> {
     schema: &'a Value,
     /// How many were met, each as often as it is looked at.
     parts: usize,
+    /// How many levels are above what is looked at.
+    depth: usize,
     /// What is followed at this moment, the schema itself first.
     open: Vec<&'a Value>,
     /// References to what is open.
@@ -81,6 +89,16 @@ impl<'a> Walk<'a> {
     }
 
     fn visit(&mut self, part: &'a Value) -> Result<(), &'static str> {
+        if self.depth == DEEPEST {
+            return Err(TOO_DEEP);
+        }
+        self.depth += 1;
+        self.look_at(part)?;
+        self.depth -= 1;
+        Ok(())
+    }
+
+    fn look_at(&mut self, part: &'a Value) -> Result<(), &'static str> {
         if part.is_object() || part.is_boolean() {
             self.parts += 1;
         }

@@ -2,7 +2,7 @@
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::json::MAX_TASK_BYTES;
-use devart_core::workflow::variables;
+use devart_core::workflow::{Work, variables};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::{Map, Value};
@@ -38,12 +38,20 @@ pub fn fill(
 ) -> Result<RawJsonb, Error> {
     let schema = json::read("schema", schema, json_schema::MAX_BYTES)?;
     let given = json::read(field, given, MAX_TASK_BYTES)?;
-    let filled = variables::with_defaults(&schema, given);
+    let filled = with_defaults(field, &schema, given)?;
     json_schema::validate(&variables::applied(&schema), &filled)
         .map_err(|it| ArgumentError::new(format!("{field}{}", it.path), problem(it)))?;
     let filled = RawJsonb::of(&filled);
     json::check(field, &filled, MAX_TASK_BYTES)?;
     Ok(filled)
+}
+
+fn with_defaults(field: &'static str, schema: &Value, given: Value) -> Result<Value, Error> {
+    let look = || {
+        check_for_interrupts!();
+    };
+    variables::with_defaults(schema, given, &Work::of_a_call(&look))
+        .map_err(|problem| Error::invalid(field, problem.to_string()))
 }
 
 /// Refuses what is no JSON Schema.
@@ -60,7 +68,7 @@ pub fn check_schema(field: &'static str, schema: &Value) -> Result<(), Error> {
 /// # Errors
 /// [`Error::InvalidArgument`].
 pub fn check_defaults(field: &'static str, schema: &Value) -> Result<(), Error> {
-    let defaults = variables::with_defaults(schema, Value::Object(Map::new()));
+    let defaults = with_defaults(field, schema, Value::Object(Map::new()))?;
     match json_schema::misfit_within(&variables::applied(schema), &defaults) {
         Some(misfit) => {
             let place = misfit.path.trim_start_matches('.');

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::definition::{Definition, Template};
 use super::expression::{self, ExpressionError};
 use super::graph::{self, Place};
-use super::names::{self, Names};
+use super::names::{self, Declared, Names};
 use crate::argument_error::ArgumentError;
 use crate::status::TaskPriority;
 use crate::template;
@@ -244,7 +244,8 @@ fn reads(
 ) -> Result<Vec<BTreeSet<String>>, ArgumentError> {
     let no_schema = json!({});
     let schema = definition.variables_schema.as_ref().unwrap_or(&no_schema);
-    let (variables, sample) = (names::declared(schema), names::sample(schema));
+    let applied = super::variables::applied(schema);
+    let (variables, sample) = (Declared::by(&applied), names::sample(schema));
     let upstream = upstream(before, places);
     let templates = definition.templates.iter().zip(upstream);
     templates
@@ -253,14 +254,14 @@ fn reads(
             let tasks = tasks
                 .map(|number| definition.templates[number].key.as_str())
                 .collect();
-            check_texts(template, variables.as_ref(), &tasks, &sample)
+            check_texts(template, &variables, &tasks, &sample)
         })
         .collect()
 }
 
 fn check_texts(
     template: &Template,
-    variables: Option<&BTreeSet<String>>,
+    variables: &Declared,
     tasks: &BTreeSet<&str>,
     sample: &Value,
 ) -> Result<BTreeSet<String>, ArgumentError> {

@@ -7,6 +7,7 @@ pub mod expression;
 mod graph;
 mod names;
 mod plan;
+mod schema_parts;
 pub mod variables;
 mod work;
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::schema_parts::{self, ALWAYS, MAYBE};
 use crate::template;
 
 /// What is known of a task that ended.
@@ -11,10 +12,12 @@ const OF_TASKS: [&str; 3] = ["status", "result", "items"];
 /// What is known of a run.
 const OF_RUNS: [&str; 4] = ["id", "workflow", "version", "started_at"];
 
+/// So many parts of a schema are asked about one step of a path.
+const MOST_PARTS: usize = 50;
+
 /// The names that can be read in one place.
 pub struct Names<'d> {
-    /// Declared variables; `None` when any may be given.
-    pub variables: Option<&'d BTreeSet<String>>,
+    pub variables: &'d Declared<'d>,
     /// The keys of the templates before this one.
     pub tasks: &'d BTreeSet<&'d str>,
     /// Whether there is an element of a list: `item` and `index`.
@@ -30,12 +33,7 @@ impl Names<'_> {
         let mut steps = path.split('.');
         let (root, name) = (steps.next().unwrap_or_default(), steps.next());
         match (root, name) {
-            ("variables", Some(name)) => match self.variables {
-                Some(declared) if !declared.contains(name) => Err(format!(
-                    "uses the variable {name}, which variables_schema does not declare"
-                )),
-                _ => Ok(()),
-            },
+            ("variables", Some(_)) => self.variables.check(&path[root.len() + 1..]),
             ("tasks", Some(key)) => self.check_task(key, steps.next(), read),
             ("tasks", None) => Err("must name a task by its key: tasks.<key>".to_owned()),
             ("run", Some(name)) if OF_RUNS.contains(&name) => Ok(()),
@@ -97,25 +95,67 @@ pub fn step<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     }
 }
 
-/// The variables that a schema declares; `None` when it lets any be given.
-pub fn declared(schema: &Value) -> Option<BTreeSet<String>> {
-    let is_open = schema
-        .get("additionalProperties")
-        .is_some_and(|more| *more != Value::Bool(false))
-        || ["patternProperties", "$ref", "allOf", "anyOf", "oneOf"]
-            .iter()
-            .any(|name| schema.get(name).is_some());
-    if is_open {
-        return None;
-    }
-    let properties = schema.get("properties").and_then(Value::as_object);
-    Some(
-        properties
+/// The variables of a schema.
+pub struct Declared<'s> {
+    schema: &'s Value,
+    /// Of all its parts; `None` when it lets any be given.
+    names: Option<BTreeSet<&'s str>>,
+}
+
+impl<'s> Declared<'s> {
+    pub fn by(schema: &'s Value) -> Self {
+        let parts = schema_parts::with_others(schema, vec![schema], MAYBE, usize::MAX);
+        let is_open = parts.iter().any(|part| {
+            let lets_in = |keyword| part.get(keyword).is_some_and(|it| *it != false);
+            [
+                "additionalProperties",
+                "unevaluatedProperties",
+                "dependentSchemas",
+                "patternProperties",
+            ]
             .into_iter()
-            .flatten()
-            .map(|(name, _)| name.clone())
-            .collect(),
-    )
+            .any(lets_in)
+        });
+        let properties = parts.iter().filter_map(|it| it["properties"].as_object());
+        let names = properties.flat_map(|it| it.keys().map(String::as_str));
+        let required = parts.iter().filter_map(|it| it["required"].as_array());
+        let required = required.flatten().filter_map(Value::as_str);
+        let names = (!is_open).then(|| names.chain(required).collect());
+        Self { schema, names }
+    }
+
+    /// Refuses a path within the variables that no run can have. Objects below them may have more
+    /// members than are declared, unless they say otherwise.
+    fn check(&self, path: &str) -> Result<(), String> {
+        let mut parts = vec![self.schema];
+        for (depth, step) in path.split('.').enumerate() {
+            let all = schema_parts::with_others(self.schema, parts, ALWAYS, MOST_PARTS);
+            let is_unknown = depth == 0 && self.names.as_ref().is_some_and(|it| !it.contains(step));
+            if is_unknown || all.iter().any(|part| rules_out(part, step)) {
+                let name = path
+                    .split('.')
+                    .take(depth + 1)
+                    .collect::<Vec<_>>()
+                    .join(".");
+                return Err(format!(
+                    "uses the variable {name}, which variables_schema does not declare"
+                ));
+            }
+            let below = all.iter().filter_map(|it| schema_parts::below(it, step));
+            parts = below.collect();
+        }
+        Ok(())
+    }
+}
+
+/// Whether no value that fits this part has anything under this name.
+fn rules_out(part: &Value, step: &str) -> bool {
+    let is_plain = ["string", "integer", "number", "boolean"]
+        .iter()
+        .any(|it| part["type"] == *it);
+    let is_closed =
+        part["additionalProperties"] == false && part.get("patternProperties").is_none();
+    is_plain || is_closed && schema_parts::below(part, step).is_none()
 }
 
 /// Something that variables could be, which shows what an expression over them gives; what has no
@@ -158,10 +198,10 @@ mod tests {
     use super::*;
 
     fn check(path: &str) -> Result<Vec<String>, String> {
-        let variables = BTreeSet::from(["name".to_owned()]);
+        let schema = json!({"properties": {"name": {}}});
         let tasks = BTreeSet::from(["plan"]);
         let names = Names {
-            variables: Some(&variables),
+            variables: &Declared::by(&schema),
             tasks: &tasks,
             has_item: false,
         };
@@ -210,7 +250,29 @@ mod tests {
 
     #[test]
     fn a_schema_that_lets_more_in_declares_nothing() {
-        assert_eq!(declared(&json!({})), Some(BTreeSet::new()));
-        assert_eq!(declared(&json!({"additionalProperties": true})), None);
+        let names = |schema: Value| Declared::by(&schema).names.map(|it| it.len());
+        assert_eq!(names(json!({})), Some(0));
+        assert_eq!(names(json!({"anyOf": [{"required": ["a"]}]})), Some(1));
+        assert_eq!(names(json!({"additionalProperties": true})), None);
+        assert_eq!(names(json!({"anyOf": [{"patternProperties": {}}]})), None);
+    }
+
+    #[test]
+    fn below_a_variable_only_that_is_refused_which_cannot_be_there() {
+        let schema = json!({"$defs": {"shut": {"properties": {"a": {}}, "additionalProperties": false}},
+            "properties": {"open": {"properties": {"n": {"type": "integer"}}}, "shut": {"$ref": "#/$defs/shut"}},
+        });
+        for (path, is_taken) in [
+            ("open.other.more", true),
+            ("open.n.more", false),
+            ("shut.a.more", true),
+            ("shut.b", false),
+        ] {
+            assert_eq!(
+                Declared::by(&schema).check(path).is_ok(),
+                is_taken,
+                "{path}"
+            );
+        }
     }
 }

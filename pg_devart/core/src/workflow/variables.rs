@@ -1,18 +1,34 @@
 //! What variables a run has: those that were given, and the defaults of their schema.
 
+use std::collections::HashSet;
 use std::ptr;
 
 use serde_json::{Map, Value};
 
-use super::names;
-use crate::json::MAX_TASK_BYTES;
+use super::schema_parts::{self, ALWAYS};
+use super::work::Work;
+use crate::json::{MAX_DEPTH, MAX_TASK_BYTES};
+
+/// What a look at one part of a schema counts as, in [`Work`].
+const LOOK: usize = 16;
+
+/// Beside these an object may have members that `properties` does not name.
+const TELL_OF_MORE: [&str; 6] = [
+    "additionalProperties",
+    "patternProperties",
+    "$ref",
+    "allOf",
+    "anyOf",
+    "oneOf",
+];
 
 /// The schema as it is applied: an object, with no other members than it declares, unless it says
 /// so. Otherwise a misspelt name would go unnoticed.
 pub fn applied(schema: &Value) -> Value {
     let mut members = schema.as_object().cloned().unwrap_or_default();
     members.insert("type".to_owned(), Value::from("object"));
-    if names::declared(schema).is_some() {
+    let has_more = |keyword: &&str| schema.get(keyword).is_some();
+    if schema["additionalProperties"] == false || !TELL_OF_MORE.iter().any(has_more) {
         members.insert("additionalProperties".to_owned(), Value::from(false));
         // Without them the validator does not name what is too much.
         let properties = members.entry("properties");
@@ -21,78 +37,140 @@ pub fn applied(schema: &Value) -> Value {
     Value::Object(members)
 }
 
-/// The variables with the schema's `default` wherever one is missing, also behind a `$ref`. Once
-/// they are larger than any run's may be, no more are filled in.
-pub fn with_defaults(schema: &Value, variables: Value) -> Value {
+/// The variables with the schema's `default` wherever one is missing, also behind a `$ref`, in
+/// `allOf` and in the elements of lists. Once they are larger than any run's may be, no more are
+/// filled in.
+///
+/// # Errors
+/// The rest of a sentence about defaults that are too deep, or take too long.
+pub fn with_defaults(schema: &Value, mut variables: Value, work: &Work) -> Result<Value, Unfilled> {
     let mut defaults = Defaults {
         schema,
-        open: Vec::new(),
+        work,
+        open: HashSet::new(),
+        depth: 0,
         bytes: 0,
     };
-    defaults.fill(schema, variables)
+    defaults.fill(schema, &mut variables)?;
+    Ok(variables)
+}
+
+/// Why defaults cannot be filled in.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unfilled {
+    #[error("must not be more than {MAX_DEPTH} levels deep with the defaults filled in")]
+    TooDeep,
+    #[error("must not take so long to fill the defaults in")]
+    TooLong,
 }
 
 struct Defaults<'a> {
     schema: &'a Value,
+    work: &'a Work<'a>,
     /// The parts of the schema that are being filled in.
-    open: Vec<&'a Value>,
+    open: HashSet<*const Value>,
+    /// Of the value that is being filled in.
+    depth: usize,
     /// What was filled in so far: references can repeat one default thousands of times.
     bytes: usize,
 }
 
 impl<'a> Defaults<'a> {
-    fn fill(&mut self, part: &'a Value, value: Value) -> Value {
-        let Value::Object(mut given) = value else {
-            return value;
-        };
-        let parts = self.with_referred(part);
-        let before = self.open.len();
-        self.open.extend(&parts);
-        let properties = parts.iter().filter_map(|it| it["properties"].as_object());
-        for (name, part) in properties.flatten() {
-            if let Some(value) = given.remove(name).or_else(|| self.default_of(part)) {
-                given.insert(name.clone(), self.fill(part, value));
+    fn fill(&mut self, part: &'a Value, value: &mut Value) -> Result<(), Unfilled> {
+        let parts = self.with_referred(part)?;
+        let opened = parts.iter().map(|it| ptr::from_ref(*it));
+        let opened: Vec<_> = opened.filter(|it| self.open.insert(*it)).collect();
+        self.depth += 1;
+        for part in parts {
+            match value {
+                Value::Object(given) => self.fill_members(part, given)?,
+                Value::Array(given) => self.fill_elements(part, given)?,
+                _ => break,
             }
         }
-        self.open.truncate(before);
-        Value::Object(given)
+        self.depth -= 1;
+        for part in opened {
+            self.open.remove(&part);
+        }
+        Ok(())
+    }
+
+    fn fill_elements(&mut self, part: &'a Value, given: &mut [Value]) -> Result<(), Unfilled> {
+        self.spend(given.len())?;
+        for (place, element) in given.iter_mut().enumerate() {
+            if let Some(part) = schema_parts::of_element(part, place) {
+                self.fill(part, element)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn fill_members(
+        &mut self,
+        part: &'a Value,
+        given: &mut Map<String, Value>,
+    ) -> Result<(), Unfilled> {
+        for (name, part) in part["properties"].as_object().into_iter().flatten() {
+            if !given.contains_key(name) {
+                given.extend(self.default_of(part)?.map(|it| (name.clone(), it)));
+            }
+            if let Some(value) = given.get_mut(name) {
+                self.fill(part, value)?;
+            }
+        }
+        Ok(())
     }
 
     /// None for what is a part of itself, such as the next one of a list: that would never end.
-    fn default_of(&mut self, part: &'a Value) -> Option<Value> {
-        let parts = self.with_referred(part);
-        if self.bytes > MAX_TASK_BYTES || parts.iter().any(|it| has(&self.open, it)) {
-            return None;
+    fn default_of(&mut self, part: &'a Value) -> Result<Option<Value>, Unfilled> {
+        let parts = self.with_referred(part)?;
+        let is_open = parts
+            .iter()
+            .any(|it| self.open.contains(&ptr::from_ref(*it)));
+        let default = parts.iter().find_map(|it| it.get("default"));
+        let Some(default) = default.filter(|_| !is_open && self.bytes <= MAX_TASK_BYTES) else {
+            return Ok(None);
+        };
+        // Whoever reads a value goes down it on the stack.
+        if self.depth + depth_of(default) > MAX_DEPTH {
+            return Err(Unfilled::TooDeep);
         }
-        let default = parts.iter().find_map(|it| it.get("default"))?;
         self.bytes += default.to_string().len();
-        Some(default.clone())
+        Ok(Some(default.clone()))
     }
 
-    /// The part, what it refers to, and so on.
-    fn with_referred(&self, part: &'a Value) -> Vec<&'a Value> {
-        let referred = |part: &Value| {
-            let place = part["$ref"].as_str()?.strip_prefix('#')?;
-            self.schema.pointer(place)
-        };
-        let mut parts = Vec::new();
-        let mut next = Some(part);
-        while let Some(part) = next.filter(|it| !has(&parts, it)) {
-            parts.push(part);
-            next = referred(part);
-        }
-        parts
+    /// The part, and all that holds with it.
+    fn with_referred(&self, part: &'a Value) -> Result<Vec<&'a Value>, Unfilled> {
+        let parts = schema_parts::with_others(self.schema, vec![part], ALWAYS, usize::MAX);
+        self.spend(parts.len())?;
+        Ok(parts)
+    }
+
+    fn spend(&self, looks: usize) -> Result<(), Unfilled> {
+        self.work.spend(looks * LOOK).map_err(|_| Unfilled::TooLong)
     }
 }
 
-fn has(parts: &[&Value], part: &Value) -> bool {
-    parts.iter().any(|it| ptr::eq(*it, part))
+fn depth_of(value: &Value) -> usize {
+    match value {
+        Value::Object(members) => 1 + members.values().map(depth_of).max().unwrap_or(0),
+        Value::Array(elements) => 1 + elements.iter().map(depth_of).max().unwrap_or(0),
+        _ => 0,
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
+
+    fn tried(schema: &Value, variables: Value) -> Result<Value, Unfilled> {
+        super::with_defaults(schema, variables, &Work::of_a_call(&|| ()))
+    }
+
+    fn with_defaults(schema: &Value, variables: Value) -> Value {
+        tried(schema, variables).expect("it can be filled in")
+    }
 
     #[test]
     fn defaults_fill_what_is_missing_at_any_depth() {
@@ -139,6 +217,12 @@ mod tests {
     }
 
     #[test]
+    fn a_list_of_what_it_is_in_gets_its_default_once() {
+        let schema = json!({"properties": {"more": {"items": {"$ref": "#"}, "default": [{}]}}});
+        assert_eq!(with_defaults(&schema, json!({})), json!({"more": [{}]}));
+    }
+
+    #[test]
     fn references_cannot_make_much_more_than_a_run_may_have() {
         let mut parts = Map::new();
         for n in 0..10 {
@@ -150,6 +234,30 @@ mod tests {
         let schema = json!({"$defs": parts, "$ref": "#/$defs/0"});
         let bytes = with_defaults(&schema, json!({})).to_string().len();
         assert!((MAX_TASK_BYTES..2 * MAX_TASK_BYTES).contains(&bytes));
+    }
+
+    #[test]
+    fn defaults_within_defaults_get_no_deeper_than_any_json_may() {
+        let chain = |levels: usize| {
+            let part = |n: usize| {
+                let next = json!({"$ref": format!("#/$defs/{}", n + 1)});
+                (
+                    n.to_string(),
+                    json!({"default": {}, "properties": {"a": next}}),
+                )
+            };
+            let parts: Map<_, _> = (0..levels).map(part).collect();
+            tried(&json!({"$defs": parts, "$ref": "#/$defs/0"}), json!({}))
+        };
+        assert_eq!(chain(MAX_DEPTH).map(|it| depth_of(&it)), Ok(MAX_DEPTH));
+        assert_eq!(chain(MAX_DEPTH + 1), Err(Unfilled::TooDeep));
+    }
+
+    #[test]
+    fn many_parts_for_each_of_many_elements_are_too_much() {
+        let schema = json!({"items": {"allOf": vec![json!({}); 1200]}});
+        let many = json!(vec![json!({}); 12_000]);
+        assert_eq!(tried(&schema, many), Err(Unfilled::TooLong));
     }
 
     #[test]
