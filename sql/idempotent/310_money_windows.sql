@@ -3,6 +3,16 @@
 -- a service carries its own limit, the others are rows of devart.budgets. Whether a window has
 -- ended is asked where limits are locked (320_money_scopes.sql). Lock order: ARCHITECTURE.md.
 
+-- A time zone's name for `at time zone`, which without the colon takes CET for the abbreviation,
+-- and that has no summer.
+create or replace function devart_private.zone(p_time_zone text)
+returns text language plpgsql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_time_zone ~ '^[A-Za-z]{3,4}$' then ':' else '' end || p_time_zone;
+end
+$$;
+
 -- The window of the local calendar that contains p_at. Windows follow each other without gaps, also
 -- where a day begins at a time that the clocks skip or have twice. Weeks begin on Monday.
 create or replace function devart_private.budget_window(
@@ -13,7 +23,8 @@ language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_step interval := case p_period when 'none' then null else '1 ' || p_period::text end;
-    v_local timestamp := date_trunc(nullif(p_period, 'none')::text, p_at at time zone p_time_zone);
+    v_zone text := devart_private.zone(p_time_zone);
+    v_local timestamp := date_trunc(nullif(p_period, 'none')::text, p_at at time zone v_zone);
 begin
     if p_period = 'none' then
         window_start := p_at;
@@ -21,11 +32,11 @@ begin
         return;
     end if;
     -- Midnight that comes twice counts the second time: until then it is the day before.
-    if v_local at time zone p_time_zone > p_at then
+    if v_local at time zone v_zone > p_at then
         v_local := v_local - v_step;
     end if;
-    window_start := v_local at time zone p_time_zone;
-    window_end := (v_local + v_step) at time zone p_time_zone;
+    window_start := v_local at time zone v_zone;
+    window_end := (v_local + v_step) at time zone v_zone;
 end
 $$;
 

@@ -16,8 +16,9 @@ create or replace function devart_private.moment_of(p_local timestamp, p_time_zo
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_after timestamptz := p_local at time zone p_time_zone;
-    v_gap interval := (v_after at time zone p_time_zone) - p_local;
+    v_zone text := devart_private.zone(p_time_zone);
+    v_after timestamptz := p_local at time zone v_zone;
+    v_gap interval := (v_after at time zone v_zone) - p_local;
     v_before timestamptz := v_after - v_gap;
     v_middle timestamptz;
 begin
@@ -26,7 +27,7 @@ begin
     end if;
     while v_after - v_before > interval '1 second' loop
         v_middle := date_trunc('second', v_before + (v_after - v_before) / 2);
-        if (v_middle at time zone p_time_zone) > p_local then
+        if (v_middle at time zone v_zone) > p_local then
             v_after := v_middle;
         else
             v_before := v_middle;
@@ -43,11 +44,12 @@ create or replace function devart_private.next_start(
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_local timestamp := p_after at time zone p_time_zone;
+    v_zone text := devart_private.zone(p_time_zone);
+    v_local timestamp := p_after at time zone v_zone;
     v_next timestamptz;
 begin
     -- The clock is about to go back: what it shows once more counts the second time.
-    if ((p_after + interval '3 hours') at time zone p_time_zone) - v_local < interval '3 hours' then
+    if ((p_after + interval '3 hours') at time zone v_zone) - v_local < interval '3 hours' then
         v_local := v_local - interval '3 hours';
     end if;
     loop
@@ -301,20 +303,40 @@ set search_path = pg_catalog, pg_temp as $$
     ) l
 $$;
 
--- What a schedule does by itself that keeps failing; people are told.
-create or replace function devart_private.pause_schedule(p_schedule devart.schedules)
-returns void language plpgsql
+-- Pauses a schedule that keeps failing, which the caller has locked; people are told. Gives the
+-- reason; null when it goes on.
+create or replace function devart_private.pause_if_failing(p_schedule devart.schedules)
+returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_reason text := format('%s runs in a row have failed', p_schedule.pause_after_failures);
 begin
+    if not devart_private.keeps_failing(p_schedule) then
+        return null;
+    end if;
     update devart.schedules s set is_active = false, reason = v_reason
     where s.id = p_schedule.id;
     perform devart_private.alert('schedule_paused', 'schedule ' || p_schedule.id,
         jsonb_build_object(
             'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason));
+    return v_reason;
 end
 $$;
+
+-- The same for the schedule of a run that has failed. One that somebody has locked, or whose start
+-- is due, is paused at that start.
+create or replace function devart_private.pause_schedule_of(p_run_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.pause_if_failing(s) from (
+        select s.* from devart.schedules s
+        where s.is_active and s.due_at > now() and s.id = (
+            select r.schedule_id from devart.workflow_runs r
+            where r.id = p_run_id and r.status = 'FAILED')
+        for no key update skip locked) s
+$$;
+
+drop function if exists devart_private.pause_schedule(devart.schedules);
 
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
@@ -401,6 +423,7 @@ declare
     v_until timestamptz := clock_timestamp() + interval '2 seconds';
     v_schedule devart.schedules;
     v_start record;
+    v_why_paused text;
     v_count int := 0;
 begin
     for v_schedule in
@@ -409,12 +432,10 @@ begin
         loop
             exit when v_schedule.due_at > clock_timestamp() or v_schedule.due_at is null
                 or clock_timestamp() > v_until;
-            if devart_private.keeps_failing(v_schedule) then
-                perform devart_private.pause_schedule(v_schedule);
-                exit;
-            end if;
-            insert into devart.schedule_starts (schedule_id, planned_at)
-            values (v_schedule.id, v_schedule.next_at) on conflict do nothing;
+            v_why_paused := devart_private.pause_if_failing(v_schedule);
+            insert into devart.schedule_starts (schedule_id, planned_at, reason)
+            values (v_schedule.id, v_schedule.next_at, v_why_paused) on conflict do nothing;
+            exit when v_why_paused is not null;
             if found then
                 select * into v_start from devart_private.make_start(v_schedule);
                 update devart.schedule_starts t
@@ -422,6 +443,8 @@ begin
                     has_failed = v_start.has_failed
                 where t.schedule_id = v_schedule.id and t.planned_at = v_schedule.next_at;
                 v_count := v_count + (v_start.run_id is not null)::int;
+                exit when v_start.has_failed
+                    and devart_private.pause_if_failing(v_schedule) is not null;
             end if;
             v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
             v_schedule.due_at :=

@@ -228,7 +228,7 @@ $$;
 
 -- Goes on cancelling what is left of these runs, for two seconds; what people are just retrying is
 -- theirs. Also what was still locked when they ended, or was made by who did not see that yet: a
--- row stays until nobody is left who could.
+-- row stays until nobody is left who could. Their schedules learn of failures here.
 create or replace function devart_private.tidy_ended_work(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -254,6 +254,7 @@ begin
         end loop;
         exit when v_work.reached is not null;
         perform devart_private.finish_ended_work(v_work);
+        perform devart_private.pause_schedule_of(v_work.run_id);
     end loop;
     if v_work.reached is not null then
         update devart_private.ended_work w set reached = v_work.reached

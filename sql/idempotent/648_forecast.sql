@@ -9,8 +9,9 @@ select
     case when s.window_end > now() then s.spent_usd else 0 end as spent_usd,
     case
         when s.window_end > now() then nullif(s.window_end, 'infinity')
-        else (date_trunc(s.period::text, now() at time zone s.time_zone)
-              + ('1 ' || s.period)::interval) at time zone s.time_zone
+        -- The colon: as devart_private.zone, which readers may not call.
+        else (date_trunc(s.period::text, now() at time zone (':' || s.time_zone))
+              + ('1 ' || s.period)::interval) at time zone (':' || s.time_zone)
     end as window_end,
     case when f.hour is not null
         then greatest(f.hour, date_trunc('hour', now(), 'UTC') - interval '7 days') end as since,

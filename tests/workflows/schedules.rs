@@ -485,6 +485,43 @@ async fn a_schedule_whose_runs_keep_failing_pauses_itself() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_schedule_pauses_when_its_runs_have_failed_and_not_only_at_its_next_start() -> Result<()>
+{
+    for is_due_first in [false, true] {
+        let world = World::create().await?;
+        schedule(&world, "@yearly", json!({"pause_after_failures": 1})).await?;
+        let make_due = "update devart.schedules set next_at = now(), due_at = now()";
+        sqlx::query(make_due).execute(&world.db.owner).await?;
+        world.db.maintain().await?;
+        world.lose("a").await?;
+        let mut expected = vec!["run"];
+        if is_due_first {
+            sqlx::query(make_due).execute(&world.db.owner).await?;
+            sqlx::query(START_DUE).execute(&world.db.owner).await?;
+            expected.push("1 runs in a row have failed");
+        }
+        world.db.maintain().await?;
+        let is_active = sqlx::query_scalar::<_, bool>("select is_active from devart.schedules");
+        assert!(!is_active.fetch_one(&world.db.owner).await?);
+        assert_eq!(outcomes(&world).await?, expected);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_zone_that_is_called_like_an_abbreviation_has_its_summer_time() -> Result<()> {
+    let world = World::create().await?;
+    let noon = starts(&world, "0 12 1 7 *", "CET", "2026-01-01T00:00:00Z", 1).await?;
+    assert_eq!(noon, ["2026-07-01T10:00:00Z"]);
+    let day = sqlx::query_scalar::<_, bool>(
+        "select window_start = '2026-06-30T22:00Z'
+         from devart_private.budget_window('day', 'CET', '2026-07-01T12:00Z')",
+    );
+    assert!(day.fetch_one(&world.db.owner).await?, "also for money");
+    Ok(())
+}
+
+#[tokio::test]
 async fn what_could_never_start_is_refused() -> Result<()> {
     let world = World::create().await?;
     schedule(&world, "@daily", json!({})).await?;
