@@ -121,3 +121,47 @@ async fn an_approved_task_still_waits_for_what_it_depends_on() -> Result<()> {
     assert_eq!(status(&db.owner, task_id).await?, "BLOCKED");
     Ok(())
 }
+
+#[tokio::test]
+async fn an_edit_of_how_a_number_is_written_asks_anew() -> Result<()> {
+    let db = Database::create().await?;
+    let (task_id, _) = request(&db, db.person("supervisor").await?).await?;
+    for payload in ["[1]", "[1.0]"] {
+        let edit = format!("update devart.tasks set payload = '{payload}'");
+        run_sql(&mut db.session().await?, edit).await?;
+    }
+    let open = sqlx::query_scalar("select id from devart.approvals where status = 'PENDING'");
+    let open = open.fetch_one(&db.owner).await?;
+    let mut other = db.session_as(db.person("supervisor").await?).await?;
+    assert_eq!(decide(&mut other, open, "approve").await?, "APPROVED");
+    assert_eq!(status(&db.owner, task_id).await?, "TODO");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_vote_for_ones_own_request_is_not_written_by_hand_either() -> Result<()> {
+    let db = Database::create().await?;
+    request(&db, db.person("supervisor").await?).await?;
+    let vote = async |approves: bool, is_marked: bool| -> Result<String> {
+        let mut transaction = db.owner.begin().await?;
+        let voted = sqlx::query(
+            "insert into devart.approval_votes (approval_id, voter, approve, is_own_request)
+             select id, requested_by, $1, $2 from devart.approvals",
+        );
+        let voted = voted.bind(approves).bind(is_marked);
+        let outcome = sqlstate(&voted.execute(&mut *transaction).await);
+        transaction.rollback().await?;
+        Ok(outcome)
+    };
+    assert_eq!(vote(true, false).await?, "23514");
+    assert_eq!(vote(true, true).await?, "23514");
+    assert_eq!(
+        vote(false, false).await?,
+        "ok",
+        "whoever asked may withdraw"
+    );
+    db.set("self_approval", json!(true)).await?;
+    assert_eq!(vote(true, false).await?, "23514", "it must be marked");
+    assert_eq!(vote(true, true).await?, "ok");
+    Ok(())
+}

@@ -157,6 +157,27 @@ begin
 end
 $$;
 
+-- Whoever writes it: a vote for one's own request is there only under self_approval, and marked.
+-- Errors: 23514.
+create or replace function devart_private.approval_votes_not_own()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not (new.is_own_request and devart_private.setting('self_approval') = 'true') and exists (
+        select from devart.approvals a
+        where a.id = new.approval_id and new.voter = any (devart_private.approval_interested(a))
+    ) then
+        perform devart_private.refuse_argument(
+            'voter', 'must not approve their own request', '23514');
+    end if;
+    return null;
+end
+$$;
+drop trigger if exists approval_votes_not_own on devart.approval_votes;
+create constraint trigger approval_votes_not_own
+    after insert or update of approval_id, voter, approve, is_own_request on devart.approval_votes
+    for each row when (new.approve) execute function devart_private.approval_votes_not_own();
+
 -- Refuses another vote of the same voter. Errors: 23505.
 create or replace function devart_private.refuse_second_vote(p_approval_id uuid, p_voter uuid)
 returns void language plpgsql stable

@@ -134,16 +134,17 @@ begin
 end
 $$;
 
+-- As text, which content_digest is of: 1.0 is not 1.
 create or replace trigger tasks_after_content_edit
     after update of title, description, payload, service_id, estimated_cost_usd,
         required_capabilities
     on devart.tasks
     for each row when (
-        (new.title::text, new.description::text, new.payload, new.service_id,
-         new.estimated_cost_usd::numeric, new.required_capabilities::text[])
+        (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
+         new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
         is distinct from
-        (old.title::text, old.description::text, old.payload, old.service_id,
-         old.estimated_cost_usd::numeric, old.required_capabilities::text[])
+        (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
+         old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[])
     )
     execute function devart_private.tasks_after_content_edit();
 
