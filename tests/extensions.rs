@@ -1,6 +1,6 @@
 //! An open hold is widened under the rules of a reservation, or stays as it is.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use sqlx::Connection;
 use uuid::Uuid;
@@ -11,6 +11,7 @@ use crate::support::budget::{
     reserve, reserve_undispatched, reserve_with, service, service_with, settle, standing, usd,
     used,
 };
+use crate::support::queue::{claim, complete, create};
 use crate::support::wait::eventually;
 use crate::support::{Database, sqlstate};
 
@@ -377,5 +378,25 @@ async fn over_http_a_refused_extension_is_402_and_says_what_is_left() -> Result<
     let over = http.post(&path, json!({"more_usd": 1})).await?;
     assert_eq!(over.problem(402), "hold_over");
     audit(&db.owner).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_hold_of_an_ended_task_is_no_way_around_the_limit_of_the_next() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&[]).await?;
+    let id = service(&db.owner, "model", "1000").await?;
+    let mut session = db.session_as(agent.caller()).await?;
+    create(&db.owner, json!({"title": "first"})).await?;
+    let first = claim(&db.owner, agent.id).await?.context("a task")?;
+    let request = json!({"estimate_usd": 1, "task_id": first.task_id});
+    let hold = hold_of(&reserve_with(&mut session, id, request).await?);
+    let next = create(&db.owner, json!({"title": "next"})).await?;
+    budget(&db.owner, "task", next, "10").await?;
+    claim(&db.owner, agent.id).await?.context("a task")?;
+    hold_of(&extend(&mut session, hold, "20").await?);
+    complete(&db.owner, &first).await?;
+    let refused = extend(&mut session, hold, "20").await?;
+    assert_eq!(refused["code"], "reserve_anew", "{refused}");
     Ok(())
 }

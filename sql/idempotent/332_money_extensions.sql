@@ -1,6 +1,24 @@
 -- Widening an open hold, for work that takes longer or costs more than was thought. (Who may, what
 -- usage costs and what is answered is native: pg_devart/src/money/extend.rs.)
 
+-- The budgets that more money on a hold is for. Once its agent has its task no more, also those of
+-- what it has in hand now: an old hold is no way around them.
+create or replace function devart_private.budgets_of_more(p_agent_id uuid, p_task_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_task_id is null or exists (
+        select from devart.tasks t
+        where t.id = p_task_id and t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'
+    ) then
+        return devart_private.budgets_of(p_agent_id, p_task_id);
+    end if;
+    return array(
+        select unnest(devart_private.budgets_of(p_agent_id, p_task_id))
+        union select unnest(devart_private.budgets_of(p_agent_id, null)) order by 1);
+end
+$$;
+
 -- Why a hold cannot be widened as it is: its service is out of service, or a window that admitted
 -- it has ended, or a limit applies by now that it does not count in. Null when it can. What it
 -- counts in is locked. While the service is deferred, a call that goes on may cost more than was
@@ -31,7 +49,7 @@ begin
         reason := 'the window that admitted the hold has ended: reserve again';
     elsif exists (
         select from devart.budgets b
-        where b.id = any (devart_private.budgets_of(p_hold.agent_id, p_hold.task_id))
+        where b.id = any (devart_private.budgets_of_more(p_hold.agent_id, p_hold.task_id))
           and b.hard_limit and b.id <> all (p_hold.budget_ids)
     ) then
         code := 'reserve_anew';
@@ -99,7 +117,7 @@ declare
     v_is_share boolean;
 begin
     perform devart_private.require_same_by_now(
-        'select devart_private.budgets_of($1, $2)::text', p_hold.agent_id, p_hold.task_id);
+        'select devart_private.budgets_of_more($1, $2)::text', p_hold.agent_id, p_hold.task_id);
     v_has_closed := devart_private.lock_limits_of(p_hold);
     select t.scope, t.scope_id, t.room, t.is_share into scope, scope_id, room, v_is_share
     from devart_private.tightest_limit_of(p_hold) t;
