@@ -337,5 +337,11 @@ async fn every_status_that_a_request_can_be_refused_with_is_documented() -> Resu
     for status in statuses {
         assert!(documented[status.to_string()].is_object(), "{status}");
     }
+    for (path, operations) in document["paths"].as_object().context("paths")? {
+        for operation in operations.as_object().context("operations")?.values() {
+            let has = |status: &str| operation["responses"][status].is_object();
+            assert!(has("405") && has("408"), "{path}");
+        }
+    }
     Ok(())
 }

@@ -62,6 +62,38 @@ async fn searches_without_end_leave_claims_and_lists_alone_and_are_ended() -> Re
     Ok(())
 }
 
+#[tokio::test]
+async fn no_kind_of_search_takes_the_connections_of_claims_or_lasts_for_ever() -> Result<()> {
+    let db = Database::create().await?;
+    let settings = [("API_SEARCH_TIMEOUT_MS", "12345")];
+    let api = Api::start_with(&db.authenticator_url(), &settings).await?;
+    let agent = api.agent(&db.agent(&[]).await?);
+    let viewer = api.client(db.person("viewer").await?);
+    // How long it may take tells its pool.
+    let telling = r"
+        create function public.tell() returns void language plpgsql as $$ begin
+            assert current_setting('statement_timeout') = '12345ms';
+        end $$;
+        do $$ declare v_function regprocedure; begin
+            for v_function in select oid from pg_proc
+                where proname in ('search_knowledge', 'search_marketplace') loop
+                execute regexp_replace(pg_get_functiondef(v_function), '\mbegin\M',
+                                       'begin perform public.tell();');
+            end loop;
+        end $$;
+        grant usage on schema public to public";
+    sqlx::raw_sql(telling).execute(&db.owner).await?;
+    let query = json!({"query": "x"});
+    agent
+        .post("/api/knowledge/search", query)
+        .await?
+        .expect(200);
+    viewer.get("/api/marketplace?q=x").await?.expect(200);
+    // What is only a list has another pool, and so fails here.
+    viewer.get("/api/marketplace").await?.problem(500);
+    Ok(())
+}
+
 async fn under_way(db: &Database) -> Result<i64> {
     Ok(sqlx::query_scalar(
         "select count(*) from pg_stat_activity where datname = current_database()

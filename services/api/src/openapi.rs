@@ -106,6 +106,17 @@ impl IntoResponses for Problems {
     }
 }
 
+/// Those of them that come before an endpoint is asked: for one that has no others.
+pub struct ProblemsOnTheWay;
+
+impl IntoResponses for ProblemsOnTheWay {
+    fn responses() -> BTreeMap<String, RefOr<Response>> {
+        let mut problems = Problems::responses();
+        problems.retain(|status, _| ["405", "408", "414", "431"].contains(&status.as_str()));
+        problems
+    }
+}
+
 /// The refusal of what people have stopped or paused.
 pub struct Stopped;
 

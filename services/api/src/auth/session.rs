@@ -38,12 +38,16 @@ impl Session {
         Ok(db::begin_as(&self.pool, &self.caller).await?)
     }
 
-    /// The same over a connection of another pool.
+    /// The same for a search, which has a pool and a time limit of its own. The caller's next search
+    /// waits until the turn is dropped.
     ///
     /// # Errors
-    /// 503 when the database cannot be reached.
-    pub async fn begin_in(&self, pool: &PgPool) -> ApiResult<Transaction> {
-        Ok(db::begin_as(pool, &self.caller).await?)
+    /// 429 when no turn comes, 503 when the database cannot be reached.
+    pub async fn begin_search(&self, state: &AppState) -> ApiResult<(Turn, Transaction)> {
+        let searcher = self.identity.counted_as();
+        let turn = state.limits.searches.take(searcher).await?;
+        let search = db::begin_as(&state.pools.searches, &self.caller).await?;
+        Ok((turn, search))
     }
 
     /// Checks a key again: a request that has waited must notice that it was revoked.

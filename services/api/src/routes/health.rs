@@ -8,6 +8,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::error::{ApiError, ApiResult};
+use crate::openapi::{Problem, ProblemsOnTheWay};
 use crate::state::AppState;
 
 /// How this process is.
@@ -31,7 +32,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// The process answers. Says nothing about the database: restarting this would not mend that.
 #[utoipa::path(
     get, path = "/healthz", tag = "health", security(()),
-    responses((status = 200, body = Health)),
+    responses((status = 200, body = Health), ProblemsOnTheWay),
 )]
 async fn healthz() -> Json<Health> {
     OK
@@ -46,7 +47,8 @@ async fn healthz() -> Json<Health> {
     get, path = "/readyz", tag = "health", security(()),
     responses(
         (status = 200, body = Health),
-        (status = 503, description = "Not ready", body = crate::openapi::Problem),
+        (status = 503, description = "Not ready", body = Problem),
+        ProblemsOnTheWay,
     ),
 )]
 async fn readyz(State(state): State<AppState>) -> ApiResult<Json<Health>> {
@@ -69,7 +71,7 @@ async fn readyz(State(state): State<AppState>) -> ApiResult<Json<Health>> {
 /// In the text format of Prometheus.
 #[utoipa::path(
     get, path = "/metrics", tag = "health", security(()),
-    responses((status = 200, body = String)),
+    responses((status = 200, body = String), ProblemsOnTheWay),
 )]
 async fn metrics(State(state): State<AppState>) -> String {
     metrics::gauge!("devart_waiting_claims").set(state.waiting_room.waiting() as f64);

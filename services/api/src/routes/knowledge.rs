@@ -105,7 +105,7 @@ async fn search(
     JsonBody(search): JsonBody<KnowledgeSearch>,
 ) -> ApiResult<Json<FoundKnowledge>> {
     wait_for_vector(&state, &session, &search.query).await?;
-    let mut transaction = session.begin().await?;
+    let (_turn, mut transaction) = session.begin_search(&state).await?;
     let items = data::knowledge::search(&mut transaction, &search).await?;
     transaction.commit().await?;
     let embedding_model = items.iter().find_map(|it| it.embedding_model.clone());
@@ -123,9 +123,10 @@ async fn wait_for_vector(state: &AppState, session: &Session, query: &str) -> Ap
         let mut embedded = pin!(state.embedded.notified());
         // From here on none is missed.
         embedded.as_mut().enable();
-        let mut transaction = session.begin().await?;
+        let (turn, mut transaction) = session.begin_search(state).await?;
         let is_ready = data::knowledge::prepare_search(&mut transaction, query).await?;
         transaction.commit().await?;
+        drop(turn);
         if is_ready || Instant::now() >= deadline {
             return Ok(());
         }

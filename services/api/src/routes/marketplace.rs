@@ -1,6 +1,7 @@
 //! Workflows and agents that people here publish and install.
 
 use axum::Json;
+use axum::extract::State;
 use axum::response::Response;
 use devart_core::status::ItemStatus;
 use serde_json::Value;
@@ -42,11 +43,19 @@ pub fn router() -> OpenApiRouter<AppState> {
     responses((status = 200, body = Page<Item>), Problems),
 )]
 async fn search(
+    State(state): State<AppState>,
     session: Session,
     UrlQuery(filter): UrlQuery<ItemFilter>,
 ) -> ApiResult<Json<Page<Found>>> {
     let limit = Limit::new(filter.limit)?;
-    let page = data::marketplace::search(&mut *session.begin().await?, filter, limit).await?;
+    let (_turn, mut db) = match filter.q {
+        Some(_) => session
+            .begin_search(&state)
+            .await
+            .map(|(turn, db)| (Some(turn), db))?,
+        None => (None, session.begin().await?),
+    };
+    let page = data::marketplace::search(&mut db, filter, limit).await?;
     Ok(Json(page))
 }
 

@@ -77,9 +77,7 @@ async fn list(
             data::tasks::list(&mut db, &filter, is_agent, limit).await?,
         ));
     }
-    let searcher = session.identity.counted_as();
-    let _turn = state.limits.searches.take(searcher).await?;
-    let mut search = session.begin_in(&state.pools.searches).await?;
+    let (_turn, mut search) = session.begin_search(&state).await?;
     Ok(Json(
         data::tasks::list(&mut search, &filter, is_agent, limit).await?,
     ))

@@ -18,7 +18,7 @@ use crate::model::run::{NewRun, Run};
 use crate::model::workflow::{
     NewWorkflow, Template, TemplateQuery, Workflow, WorkflowActivation, WorkflowFilter,
 };
-use crate::openapi::Problems;
+use crate::openapi::{Problems, ProblemsOnTheWay};
 use crate::state::AppState;
 
 pub fn router() -> OpenApiRouter<AppState> {
@@ -67,7 +67,7 @@ async fn create(change: Change<NewWorkflow>) -> ApiResult<Response> {
 /// For editors, which complete and check files with it, and have no login.
 #[utoipa::path(
     get, path = "/api/workflows/schema", tag = "workflows", security(()),
-    responses((status = 200, body = Object)),
+    responses((status = 200, body = Object), ProblemsOnTheWay),
 )]
 async fn schema() -> impl IntoResponse {
     ([(CONTENT_TYPE, "application/json")], JSON_SCHEMA)
