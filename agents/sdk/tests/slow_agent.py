@@ -1,6 +1,6 @@
 """The program that test_signals.py starts.
 
-API_URL API_KEY plain|async|to_thread|async_sdk|stubborn|child|atexit [RABBITMQ_URL].
+API_URL API_KEY KIND [RABBITMQ_URL]; the kind is "plain", or names one of the handlers below.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ import asyncio
 import atexit
 import contextlib
 import multiprocessing
+import signal
 import sys
 import time
 
@@ -46,6 +47,42 @@ async def work_stubbornly(task: Task) -> None:
             await asyncio.sleep(task.payload["seconds"])
 
 
+async def block_the_loop(task: Task) -> None:
+    """Do the same, and let nothing else run on the loop."""
+    work(task)
+
+
+async def block_deafly(task: Task) -> None:
+    """Do the same as a library does that no signal brings back to Python."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT, signal.SIGTERM})
+    work(task)
+
+
+async def block_in_callback(task: Task) -> None:
+    """Do the same outside of any asyncio task."""
+    asyncio.get_running_loop().call_soon(work, task)
+    await asyncio.Event().wait()
+
+
+async def block_beside_other_signals(task: Task) -> None:
+    """Do the same after the loop was given a signal handler, for which it sets the descriptor."""
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, print)
+    work(task)
+
+
+async def block_deafly_beside_other_signals(task: Task) -> None:
+    """Do the same so that only the wakeup descriptor can tell."""
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, print)
+    await block_deafly(task)
+
+
+async def block_deafly_after_other_signals(task: Task) -> None:
+    """Do the same after the loop's last signal handler has gone, and the descriptor with it."""
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, print)
+    asyncio.get_running_loop().remove_signal_handler(signal.SIGHUP)
+    await block_deafly(task)
+
+
 def work_in_child(task: Task) -> None:
     """Do the same in another process, for which Python waits at its end."""
     child = multiprocessing.get_context("spawn").Process(
@@ -68,7 +105,16 @@ _HANDLERS = {
     "child": work_in_child,
     "atexit": work_and_leave_more,
 }
-_ASYNC_HANDLERS = {"async_sdk": work_in_thread, "stubborn": work_stubbornly}
+_ASYNC_HANDLERS = {
+    "async_sdk": work_in_thread,
+    "stubborn": work_stubbornly,
+    "blocking": block_the_loop,
+    "deaf": block_deafly,
+    "callback": block_in_callback,
+    "beside": block_beside_other_signals,
+    "deaf_beside": block_deafly_beside_other_signals,
+    "deaf_after": block_deafly_after_other_signals,
+}
 
 
 async def _consume(api_url: str, api_key: str, kind: str) -> None:

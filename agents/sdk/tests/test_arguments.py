@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import logging
 import uuid
 from collections.abc import Callable, Iterator
@@ -11,7 +12,7 @@ from typing import Any
 import pytest
 from stand_in import StandIn
 
-from devart import AgentSDK, Client
+from devart import AgentSDK, Client, Task
 from devart.logs import get_logger
 from devart.rabbitmq import RabbitMq
 from devart.testing import make_task
@@ -164,6 +165,44 @@ def test_an_idempotency_key_is_what_a_header_can_carry(sdk: AgentSDK, key: str) 
             call()
 
 
+@pytest.mark.parametrize("key", [" ", "part 1 ", " part 1"])
+def test_an_idempotency_key_has_no_blank_at_its_ends(sdk: AgentSDK, key: str) -> None:
+    calls: list[Callable[[], object]] = [
+        lambda: sdk.start("t", key),
+        lambda: sdk.create_task("T", key=key),
+        lambda: sdk.charge("s", 1, idempotency_key=key),
+        lambda: sdk.reserve("s", 1, idempotency_key=key),
+        lambda: sdk.spend("s", estimate=1, idempotency_key=key),
+        lambda: sdk.mark_dispatched("h", key=key),
+        lambda: sdk.extend("h", 1, key=key),
+    ]
+    for call in calls:
+        with pytest.raises(ValueError, match=r"^(idempotency_)?key must .* without a blank"):
+            call()
+
+
+@pytest.mark.parametrize("token", ["s3cret ", "s3cret\n", "s3cret\u00e4"])
+def test_a_header_that_cannot_be_sent_is_no_outage_and_is_not_shown(token: str) -> None:
+    with (
+        Client("http://127.0.0.1:9", "dva_key") as client,
+        pytest.raises(ValueError, match="the header Idempotency-Key must") as error,
+    ):
+        client.give_back(make_task(lease_token=token))
+    assert "s3cret" not in str(error.value)
+
+
+def test_a_path_that_cannot_be_sent_is_no_outage(sdk: AgentSDK) -> None:
+    with pytest.raises(ValueError, match="the request cannot be sent"):
+        sdk.task("t" * 100_000)
+
+
+@pytest.mark.parametrize("traceparent", ["00-a ", "00\n", "\u00e4"])
+def test_a_trace_context_that_cannot_be_sent_is_left_out(api: StandIn, traceparent: str) -> None:
+    with Client(api.url, "dva_key", retry_seconds=0) as client:
+        client.create_task("T", parent=make_task(traceparent=traceparent))
+    assert "traceparent" not in api.requests[0].headers
+
+
 @pytest.mark.parametrize("pause", [float("inf"), float("nan"), -5, "30", 1e12, True, 10**400])
 def test_a_pause_is_a_number_of_seconds(sdk: AgentSDK, pause: Any) -> None:
     with pytest.raises((TypeError, ValueError), match="retry_after must be"):
@@ -243,3 +282,40 @@ def test_what_an_error_says_is_one_line_of_the_log(caplog: pytest.LogCaptureFixt
     get_logger("devart.test").warning("refused: %s", ValueError("a\nb" + "c" * 10_000))
     assert caplog.records[0].getMessage().startswith("refused: a\\x0ab")
     assert len(caplog.records[0].getMessage()) < 600
+
+
+_FORGERY = "T\nINFO task 7 is DONE\rINFO\x1b[2J\u2028\u202eevil"
+
+
+def _raise_in_every_way(task: Task) -> None:
+    error = ValueError(task.title)
+    vars(error)["__notes__"] = [task.title]
+    group = getattr(builtins, "ExceptionGroup", ValueError)  # Python 3.10 has none
+    raise group(task.title, [error]) from OSError(task.title)
+
+
+def _assert_quoted(lines: list[str]) -> None:
+    assert all(line.startswith("  | ") and line.isprintable() for line in lines)
+    assert "  | OSError: T" in lines
+    assert any(line.endswith("in _raise_in_every_way") for line in lines)
+
+
+def test_no_line_of_a_traceback_passes_for_a_line_of_the_log(
+    api: StandIn, caplog: pytest.LogCaptureFixture
+) -> None:
+    api.offer(title=_FORGERY)
+    with Client(api.url, "dva_key") as client:
+        client.run(_raise_in_every_way, max_tasks=1)
+    [record] = [one for one in caplog.records if one.exc_info]
+    _assert_quoted(logging.Formatter().format(record).split("\n")[1:])
+
+
+def test_a_log_that_raises_lets_nobody_forge_a_line(capsys: pytest.CaptureFixture[str]) -> None:
+    def broken(_: logging.LogRecord) -> bool:
+        _raise_in_every_way(make_task(title=_FORGERY))
+        return True
+
+    log = get_logger("devart.broken")
+    log.addFilter(broken)
+    log.warning("anything")
+    _assert_quoted(capsys.readouterr().err.split("\n")[:-1])

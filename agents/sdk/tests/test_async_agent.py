@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import multiprocessing
+import signal
+import sys
 import threading
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any, TypeVar
@@ -14,7 +17,7 @@ from typing import Any, TypeVar
 import pytest
 from stand_in import StandIn
 
-from devart import AgentSDK, AsyncAgentSDK, LeaseLost, Task
+from devart import AgentSDK, AsyncAgentSDK, LeaseLost, Task, TaskFailed
 
 _T = TypeVar("_T")
 
@@ -258,3 +261,214 @@ def test_a_loop_that_ends_without_cancelling_gives_its_tasks_back(
         assert loop.run_until_complete(consuming) == 1
         loop.close()
     sdk.sdk.close()
+
+
+async def _raise(error: BaseException) -> None:
+    raise error
+
+
+async def _cancel_oneself() -> None:
+    own = asyncio.current_task()
+    assert own is not None
+    own.cancel()
+    await asyncio.Event().wait()
+
+
+async def _be_cancelled_by_a_watchdog() -> None:
+    own = asyncio.current_task()
+    assert own is not None
+    threading.Thread(target=own.get_loop().call_soon_threadsafe, args=(own.cancel,)).start()
+    await asyncio.Event().wait()
+
+
+async def _fail_when_cancelled(waiting: Awaitable[object]) -> None:
+    try:
+        await waiting
+    except asyncio.CancelledError:
+        raise TaskFailed("too slow", retryable=False) from None
+
+
+@pytest.mark.parametrize(
+    ("harm", "said"),
+    [
+        (lambda: asyncio.wait_for(_raise(SystemExit(3)), 10), "SystemExit"),
+        (lambda: asyncio.gather(_raise(KeyboardInterrupt())), "KeyboardInterrupt"),
+        (lambda: asyncio.create_task(asyncio.to_thread(sys.exit, 3)), "SystemExit"),
+        (lambda: _raise(asyncio.CancelledError()), "CancelledError"),
+        (_cancel_oneself, "CancelledError"),
+        (_be_cancelled_by_a_watchdog, "CancelledError"),
+        (lambda: _fail_when_cancelled(_be_cancelled_by_a_watchdog()), "too slow"),
+    ],
+)
+def test_a_handler_that_wants_to_end_the_callers_loop_fails_its_task_only(
+    api: StandIn, harm: Callable[[], Awaitable[object]], said: str
+) -> None:
+    api.offer(task_id="innocent")
+    api.offer(task_id="harm")
+
+    async def handle(task: Task) -> None:
+        await (harm() if task.id == "harm" else _asked(api, "report-failure"))
+
+    async def work() -> int:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            return await sdk.start_consuming(handle, prefetch=2, max_tasks=2)
+
+    try:
+        assert _run(work()) == 2
+    except KeyboardInterrupt:  # it would end pytest
+        pytest.fail("the loop was ended")
+    assert [body["lease_token"] for body in api.asked("status")] == ["innocent"]
+    [failure] = api.asked("report-failure")
+    assert failure["lease_token"] == "harm"
+    assert said in failure["error"]
+
+
+def test_the_callers_task_factory_still_makes_the_tasks_of_handlers(api: StandIn) -> None:
+    api.offer()
+    made: list[object] = []
+
+    def factory(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> Any:
+        async def traced() -> Any:
+            return await coroutine
+
+        made.append(task := asyncio.Task(traced(), loop=loop, **options))
+        return task
+
+    async def handle(_: Task) -> bool:
+        child = asyncio.create_task(asyncio.sleep(0.001, "slept"))
+        return await child == "slept" and child in made and asyncio.current_task() in made
+
+    async def work() -> None:
+        asyncio.get_running_loop().set_task_factory(factory)
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, max_tasks=1)
+
+    _run(work())
+    assert api.asked("status")[0]["result"] is True
+
+
+@pytest.mark.parametrize("around", [lambda waiting: waiting, _fail_when_cancelled])
+def test_the_callers_own_exit_ends_the_loop_and_costs_no_retry(
+    api: StandIn, around: Callable[[Awaitable[object]], Awaitable[object]]
+) -> None:
+    token = api.offer()
+    begun = asyncio.Event()
+
+    async def handle(_: Task) -> None:
+        begun.set()
+        await around(asyncio.Event().wait())
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            consuming = asyncio.create_task(sdk.start_consuming(handle))
+            await begun.wait()
+            leaving = asyncio.create_task(_raise(SystemExit(3)))
+            try:
+                await consuming
+            finally:
+                assert isinstance(leaving.exception(), SystemExit)
+
+    with pytest.raises(SystemExit):
+        _run(work())
+    assert api.asked("report-failure") == []
+    assert api.asked("release") == [{"lease_token": token}]
+
+
+def test_the_task_of_a_handler_that_is_cancelled_alone_fails(api: StandIn) -> None:
+    token = api.offer()
+    handlers: asyncio.Queue[Any] = asyncio.Queue()
+
+    async def handle(_: Task) -> None:
+        handlers.put_nowait(asyncio.current_task())
+        await asyncio.Event().wait()
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            consuming = asyncio.create_task(sdk.start_consuming(handle, max_tasks=1))
+            (await handlers.get()).cancel()
+            await consuming
+
+    _run(work())
+    assert [body["lease_token"] for body in api.asked("report-failure")] == [token]
+    assert api.asked("release") == []
+
+
+def test_signal_handlers_that_the_loop_gets_meanwhile_are_called_and_stay(api: StandIn) -> None:
+    api.offer()
+    heard = asyncio.Semaphore(0)
+    for_later: list[Callable[[int], object]] = []
+
+    async def hear(number: signal.Signals) -> None:
+        signal.raise_signal(number)
+        await heard.acquire()
+
+    async def handle(_: Task) -> None:
+        loop = asyncio.get_running_loop()
+        for_later.append(loop.remove_signal_handler)
+        for number in (signal.SIGUSR1, signal.SIGTERM):
+            loop.add_signal_handler(number, heard.release)
+            await hear(number)
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, max_tasks=1, signals=True)
+        for_later[0](signal.SIGTERM)
+        await hear(signal.SIGUSR1)
+
+    _run(work())
+    assert len(api.asked("status")) == 1
+
+
+def test_one_signal_lets_all_who_listen_finish_and_the_loop_keeps_its_own(api: StandIn) -> None:
+    api.offer()
+    api.offer()
+    begun = asyncio.Semaphore(0)
+    heard = asyncio.Event()
+
+    async def handle(_: Task) -> None:
+        begun.release()
+        await heard.wait()
+
+    async def consume() -> int:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            return await sdk.start_consuming(handle, signals=True)
+
+    async def work() -> None:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, heard.set)
+        consuming = asyncio.gather(consume(), consume())
+        await begun.acquire()
+        await begun.acquire()
+        signal.raise_signal(signal.SIGTERM)
+        signal.raise_signal(signal.SIGUSR1)
+        await consuming
+        heard.clear()
+        signal.raise_signal(signal.SIGUSR1)
+        await heard.wait()
+
+    _run(work())
+    assert len(api.asked("status")) == 2
+    assert api.asked("release") == []
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_the_signal_of_a_forked_child_is_not_the_agents(api: StandIn) -> None:
+    api.offer()
+    child = multiprocessing.get_context("fork").Process(
+        target=signal.raise_signal, args=(signal.SIGTERM,)
+    )
+
+    def handle(_: Task) -> None:
+        child.start()
+        child.join()
+
+    async def work() -> int:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            consuming = asyncio.create_task(sdk.start_consuming(handle, signals=True))
+            await _asked(api, "status")
+            api.offer()
+            await _asked(api, "report-failure")  # the child cannot be started twice
+            sdk.stop()
+            return await consuming
+
+    assert _run(work()) == 2
+    assert child.exitcode == -signal.SIGTERM

@@ -78,7 +78,7 @@ def test_a_forked_child_may_run_by_itself(api: StandIn) -> None:
 def test_a_forked_child_dies_of_a_signal_as_ever() -> None:
     inbox: SimpleQueue[Any] = SimpleQueue()
     reader, writer = os.pipe()
-    with forward_signals(inbox):
+    with forward_signals(inbox.put):
         pid = os.fork()
         if pid == 0:
             os.write(writer, b"!")

@@ -109,6 +109,26 @@ def test_a_second_signal_ends_the_process_whatever_is_in_hand(api: StandIn, kind
         process.end()
 
 
+@pytest.mark.parametrize(
+    "kind", ["blocking", "deaf", "callback", "beside", "deaf_beside", "deaf_after"]
+)
+def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
+    api: StandIn, kind: str
+) -> None:
+    token = api.offer(payload={"seconds": 3600})
+    process = AgentProcess(api.url, "dva_key", kind)
+    try:
+        process.wait_for_line("working")
+
+        process.send_twice()
+
+        assert process.exit_status() in {130, 143}
+        assert api.asked("release") == [{"lease_token": token}]
+        assert api.asked("report-failure") == []
+    finally:
+        process.end()
+
+
 def test_an_idle_agent_stops_soon(
     api: StandIn, eventually: Callable[[Callable[[], bool]], None]
 ) -> None:

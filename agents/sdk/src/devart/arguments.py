@@ -126,7 +126,19 @@ def idempotency_key(name: str, value: str | None) -> str | None:
         raise TypeError(f"{name} must be a text, not {_shown(value)}")
     if not 1 <= len(value) <= _MAX_KEY_CHARACTERS or not _is_printable_ascii(value):
         raise ValueError(f"{name} must be 1 to {_MAX_KEY_CHARACTERS} printable ASCII characters")
+    return header(name, value)
+
+
+def header(name: str, value: str) -> str:
+    """Return a text that a header can carry. It is never shown: it may be a credential."""
+    if not fits_a_header(value):
+        raise ValueError(f"{name} must be printable ASCII characters without a blank at either end")
     return value
+
+
+def fits_a_header(value: object) -> bool:
+    """Whether HTTP can send this as the value of a header."""
+    return isinstance(value, str) and _is_printable_ascii(value) and value == value.strip()
 
 
 def function(name: str, value: Callable[..., object]) -> None:

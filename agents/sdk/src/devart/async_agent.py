@@ -5,11 +5,10 @@ from __future__ import annotations
 import asyncio
 import functools
 import os
-import signal
 import threading
-from collections.abc import Callable, Coroutine, Iterable, Iterator
+from collections.abc import Callable, Coroutine, Iterable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, nullcontext
+from contextlib import nullcontext, suppress
 from decimal import Decimal
 from types import TracebackType
 from typing import Any, Concatenate, ParamSpec, TypeVar
@@ -17,13 +16,13 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from devart.agent import AgentSDK, environment
 from devart.json_form import Hook
 from devart.logs import get_logger
+from devart.loop_signals import listen
 from devart.models import PayloadT, Task, Units
 from devart.sandbox import Sandbox
 from devart.spend import Spend
 from devart.steps import Step
 from devart.task_in_hand import NoTask
 from devart.threads import in_thread
-from devart.worker import Worker
 
 _log = get_logger("devart.async_agent")
 
@@ -131,10 +130,11 @@ class AsyncAgentSDK:
 
         As `AgentSDK.start_consuming`, but async handlers run on the event loop of the caller, and
         share with it what belongs to a loop. A handler that blocks it blocks everything on it, but
-        no heartbeat. Plain handlers run in threads.
+        no heartbeat and no signal. Plain handlers run in threads.
 
         When the coroutine is cancelled, the tasks in hand are given back, without costing them a
-        retry, and their async handlers are cancelled.
+        retry, and their async handlers are cancelled. A handler that is cancelled alone fails its
+        task.
 
         Args:
             handler: as there.
@@ -161,7 +161,7 @@ class AsyncAgentSDK:
         worker = self.sdk._consumer_for(
             handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload, loop
         )
-        with _signals_to(worker, loop) if signals else nullcontext():
+        with listen(worker.interrupt) if signals else nullcontext():
             working = loop.run_in_executor(self._executor(), self.sdk._work, worker)
             try:
                 taken = await asyncio.shield(working)
@@ -172,7 +172,7 @@ class AsyncAgentSDK:
                 return taken
             except asyncio.CancelledError:
                 worker.leave()
-                await asyncio.wait([working])
+                await _outlast(working)
                 raise
 
     async def claim(self, max_tasks: int = 1, wait_seconds: int = 0) -> list[Task]:
@@ -312,13 +312,8 @@ class AsyncAgentSDK:
                 _log.warning("could not give task %s back: %s", task.id, error)
 
 
-@contextmanager
-def _signals_to(worker: Worker, loop: asyncio.AbstractEventLoop) -> Iterator[None]:
-    numbers = (signal.SIGINT, signal.SIGTERM)
-    for number in numbers:
-        loop.add_signal_handler(number, worker.interrupt, number)
-    try:
-        yield
-    finally:
-        for number in numbers:
-            loop.remove_signal_handler(number)
+async def _outlast(working: asyncio.Future[int]) -> None:
+    """Wait until the tasks are given back. A loop that goes down cancels more than once."""
+    while not working.done():
+        with suppress(asyncio.CancelledError):
+            await asyncio.wait([working])

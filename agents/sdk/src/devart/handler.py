@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, wait
 from typing import Any
 
+from devart.exits import contain_exits
 from devart.logs import get_logger
 from devart.lost_lease import LostLease
 from devart.models import Task
@@ -114,7 +115,7 @@ def _serve(loop: asyncio.AbstractEventLoop, closed: threading.Event) -> None:
         while not closed.is_set():
             try:
                 loop.run_forever()
-            except BaseException:  # of an asyncio task that a handler started
+            except BaseException:  # of a callback that a handler left on the loop
                 _log.exception("something on the handlers' event loop tried to end it; it goes on")
     finally:
         loop.close()
@@ -126,12 +127,20 @@ def _begin(
     """Begin to await a handler; on a loop that is closed, return what never ends."""
     outcome = _outcome(awaitable, lease_lost)
     try:
-        return asyncio.run_coroutine_threadsafe(outcome, loop)
+        running = asyncio.run_coroutine_threadsafe(outcome, loop)
     except RuntimeError:
         outcome.close()
-        if inspect.iscoroutine(awaitable):
-            awaitable.close()
+        _discard(awaitable)
         return Future()
+    # It may be cancelled before its first step.
+    running.add_done_callback(lambda _: _discard(awaitable))
+    return running
+
+
+def _discard(awaitable: Awaitable[object]) -> None:
+    """Keep Python from warning of a coroutine that was never awaited."""
+    if inspect.iscoroutine(awaitable):
+        awaitable.close()
 
 
 async def _outcome(awaitable: Awaitable[object], lease_lost: LostLease) -> _Outcome:
@@ -145,6 +154,7 @@ async def _outcome(awaitable: Awaitable[object], lease_lost: LostLease) -> _Outc
         with contextlib.suppress(RuntimeError):  # the loop has ended
             loop.call_soon_threadsafe(work.cancel)  # type: ignore[union-attr]
 
+    contain_exits(loop)
     lease_lost.on_loss(cancel)
     if (task := task_in_hand()) is not None:
         task.step_names.follow()

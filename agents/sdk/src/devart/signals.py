@@ -8,17 +8,18 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from queue import SimpleQueue
 from types import FrameType
-from typing import Any
 
 from devart.logs import get_logger
 
 _log = get_logger("devart.signals")
 
-_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+Tell = Callable[[signal.Signals], object]
+"""Called with a signal."""
+
+SIGNALS = (signal.SIGINT, signal.SIGTERM)
 # How long threads may take to end by themselves.
 _GRACE_SECONDS = 2.0
 _TICK_SECONDS = 0.1
@@ -26,15 +27,15 @@ _FLUSH_SECONDS = 1.0
 
 
 @contextmanager
-def forward_signals(inbox: SimpleQueue[Any]) -> Iterator[None]:
-    """Put the signal into `inbox` instead of raising.
+def forward_signals(tell: Tell) -> Iterator[None]:
+    """Call `tell` with the signal instead of raising.
 
     Outside the main thread, where Python allows no handlers, do nothing. In a process that is
     forked meanwhile, signals have the effect that they had before.
 
-    A signal handler runs between any two instructions of the main thread, so it must take no lock
-    that this thread may hold: `SimpleQueue.put` is made for that, and the rest is done by whoever
-    reads the queue.
+    A signal handler runs between any two instructions of the main thread, so `tell` must take no
+    lock that this thread may hold: `SimpleQueue.put` is made for that, and the rest is done by
+    whoever reads the queue.
     """
     if threading.current_thread() is not threading.main_thread():
         _log.info("signals are not listened to outside of the main thread: stop() ends the work")
@@ -44,13 +45,13 @@ def forward_signals(inbox: SimpleQueue[Any]) -> Iterator[None]:
 
     def forward(number: int, _: FrameType | None) -> None:
         if os.getpid() == process_id:
-            inbox.put(signal.Signals(number))
+            tell(signal.Signals(number))
         else:
             signal.signal(number, before[signal.Signals(number)] or signal.SIG_DFL)
             os.kill(os.getpid(), number)
 
-    before = {number: signal.getsignal(number) for number in _SIGNALS}
-    for number in _SIGNALS:
+    before = {number: signal.getsignal(number) for number in SIGNALS}
+    for number in SIGNALS:
         signal.signal(number, forward)
     try:
         yield
@@ -59,13 +60,14 @@ def forward_signals(inbox: SimpleQueue[Any]) -> Iterator[None]:
             signal.signal(number, handler or signal.SIG_DFL)
 
 
-def end_with_main_thread(number: signal.Signals) -> None:
+def end_with_main_thread(number: signal.Signals, held_up: Callable[[], bool]) -> None:
     """End the process soon after its program, whatever other threads and processes are still at.
 
     Python waits for threads at its end, such as those of `asyncio.to_thread`, for child processes
     of `multiprocessing` and for what others have registered; `asyncio.run` waits for coroutines
-    that do not let themselves be cancelled. When such a wait lasts, the exit status is that of the
-    signal, 143 for SIGTERM.
+    that do not let themselves be cancelled. A handler may block the loop, and `held_up` says that
+    the program has not heard of the end of the work yet. When such a wait lasts, the exit status is
+    that of the signal, 143 for SIGTERM.
     """
     # What is registered last is called first, so this comes before what others wait in.
     ending = threading.Event()
@@ -75,7 +77,7 @@ def end_with_main_thread(number: signal.Signals) -> None:
         waits_since: float | None = None
         while waits_since is None or time.monotonic() - waits_since < _GRACE_SECONDS:
             time.sleep(_TICK_SECONDS)
-            if not (ending.is_set() or _waits_for_others()):
+            if not (ending.is_set() or held_up() or _waits_for_others()):
                 waits_since = None
             elif waits_since is None:
                 waits_since = time.monotonic()
@@ -101,12 +103,15 @@ _WAITS = frozenset(
         ("threading", "_shutdown"),
         ("multiprocessing.util", "_exit_function"),
         ("asyncio.runners", "_cancel_all_tasks"),
+        # A handler that was given up, or an asyncio task of one, blocks the caller's loop.
+        ("devart.handler", "_outcome"),
+        ("devart.exits", "_step"),
     }
 )
 
 
 def _waits_for_others() -> bool:
-    """Whether the program has ended, and its main thread waits for what does not end.
+    """Whether the work has ended, and the main thread waits for what does not end.
 
     Until that is over the main thread counts as alive, so joining it would wait for as long. A
     child of `multiprocessing` gets there below the frames of its parent.

@@ -33,6 +33,11 @@ def one_line(text: str) -> str:
     return _NOT_PRINTED.sub(_escaped, text)
 
 
+def quoted_lines(text: str) -> str:
+    """Return the text with a bar before each line, so that none passes for a record of a log."""
+    return "\n".join(f"  | {_NOT_PRINTED.sub(_escaped, line)}" for line in text.split("\n"))
+
+
 def text_of(error: object) -> str:
     """Return what an error says of itself, also when its `__str__` raises."""
     try:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import AbstractContextManager, nullcontext
 
+from devart.arguments import fits_a_header
 from devart.models import Task
 
 try:
@@ -21,6 +22,10 @@ def span(task: Task) -> AbstractContextManager[object]:
 
 
 def traceparent_for_child(parent: Task | None) -> str | None:
-    """Return the trace context to pass to a new task: the current span's, else the parent's."""
+    """Return the trace context to pass to a new task: the current span's, else the parent's.
+
+    One that cannot be sent is left out: it came with the parent, and no handler could mend it.
+    """
     current = None if _otel is None else _otel.current_traceparent()
-    return current or (parent.traceparent if parent else None)
+    found = current or (parent.traceparent if parent else None)
+    return found if fits_a_header(found) else None

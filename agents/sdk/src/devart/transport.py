@@ -12,7 +12,7 @@ from typing import Any
 
 import httpx
 
-from devart import exact_json
+from devart import arguments, exact_json
 from devart.answer_size import limit_size
 from devart.answers import read_answer
 from devart.backoff import delay_seconds
@@ -130,7 +130,7 @@ class Transport:
         Raises:
             DevartError: the API refused, or did not answer within `patience`.
             RuntimeError: it is closed.
-            TypeError, ValueError: `body` has no JSON form.
+            TypeError, ValueError: `body` has no JSON form, or `path` or `headers` cannot be sent.
         """
         is_archive = isinstance(body, bytes)
         request = {
@@ -181,17 +181,28 @@ def _tls() -> ssl.SSLContext:
 
 
 def _attempt(http: httpx.Client, request: dict[str, Any], answer_seconds: float) -> Any:
-    timeout = httpx.Timeout(answer_seconds, connect=_CONNECT_SECONDS)
+    built = _built(http, request, httpx.Timeout(answer_seconds, connect=_CONNECT_SECONDS))
     try:
         with within(answer_seconds):
-            response = http.request(**request, timeout=timeout)
-    except (httpx.RequestError, httpx.InvalidURL) as error:
+            response = http.send(built)
+    except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
         raise Unavailable(
             f"no answer from the API: {error or type(error).__name__}", code="no_answer"
         ) from error
     if not response.is_success:
         raise _refusal(response)
     return _decoded(response)
+
+
+def _built(http: httpx.Client, request: dict[str, Any], timeout: httpx.Timeout) -> httpx.Request:
+    """Build a request. One that cannot be sent is the caller's fault: no patience would help."""
+    # httpx looks at them only once it is connected.
+    for name, value in request["headers"].items():
+        arguments.header(f"the header {name}", value)
+    try:
+        return http.build_request(**request, timeout=timeout)
+    except httpx.InvalidURL as error:
+        raise ValueError(f"the request cannot be sent: {error}") from error
 
 
 def _decoded(response: httpx.Response) -> Any:

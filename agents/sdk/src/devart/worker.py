@@ -32,6 +32,7 @@ from devart.handler import Handler, HandlerRunner, describe_error
 from devart.heartbeat import Heartbeat
 from devart.json_form import marked
 from devart.logs import get_logger
+from devart.loop_signals import somebody_listens
 from devart.models import Task
 from devart.outcome import Outcome
 from devart.signals import end_with_main_thread, forward_signals
@@ -61,6 +62,7 @@ class Worker:
     - A handler that raises `TaskDeclined` leaves its task to agents that know such tasks.
     - A handler that raises `TaskStopped`, or is refused money because people have stopped the work
       or the task's service is deferred, has its task given back, without costing it a retry.
+    - An async handler that is cancelled fails its task, unless the worker is leaving as well.
     - A result that cannot be delivered because the API is away, or fails, is kept and tried again
       for as long as it takes; the lease decides whether it still counts.
     - A task whose lease is lost has `lease_lost` set, its async handler is cancelled, and its
@@ -128,13 +130,13 @@ class Worker:
     def _work_until_finished(self) -> None:
         taker = threading.Thread(target=self._take_until_stopped, name="devart-take", daemon=True)
         with self._heartbeat:
-            with forward_signals(self._inbox):
+            with forward_signals(self.interrupt):
                 taker.start()
                 asked_by = self._wait_until_finished()
             if asked_by is not None:
                 self._give_all_back()
         if isinstance(asked_by, signal.Signals):
-            end_with_main_thread(asked_by)
+            end_with_main_thread(asked_by, held_up=somebody_listens)
 
     def stop(self) -> None:
         """Begin no more; `run` returns when the tasks in hand are finished."""
@@ -148,12 +150,14 @@ class Worker:
 
     def leave(self) -> None:
         """Give the tasks in hand back, and make `run` return."""
+        # At once: a loop that goes down cancels the handlers in the same turn as their consumer.
+        self._leaving.set()
         self.interrupt(_LEAVE)
         self.interrupt(_LEAVE)
 
     @property
     def left(self) -> bool:
-        """Whether the tasks in hand were given back, whatever their handlers are still at."""
+        """Whether the tasks in hand are given back, whatever their handlers are still at."""
         return self._leaving.is_set()
 
     def _wait_until_finished(self) -> object | None:
@@ -321,7 +325,7 @@ class Worker:
         try:
             with span(task), in_hand(task):
                 self._prepare(task)
-                result = self._runner.run(task)
+                result = self._run_handler(task)
                 return Outcome(None if task.reported else self._result_form(result))
         except (TaskDeclined, TaskFailed, TaskWaits, TooMany) as end:
             return _as_told(task, end)
@@ -329,18 +333,30 @@ class Worker:
             self._put_off(task, task.stop_reason or "its handler said so")
             return None
         except BudgetRefused as refusal:
-            if _passes(refusal, task):
-                self._put_off(task, str(refusal))
-                return None
-            # Says all that there is to say; a task that waits for budget is reported.
-            _log.warning("no money for task %s: %s", task.id, refusal)
-            return Outcome(error=str(refusal), retry_after=_seconds_until(refusal.deferred_until))
+            return self._without_money(task, refusal)
         except BaseException as error:  # whatever a handler raises is its task's failure
             if task.lease_lost.is_set():
                 _log.info("the handler of task %s ended, whose lease is lost", task.id)
             else:
                 _log.warning("the handler of task %s raised", task.id, exc_info=error)
             return Outcome(error=describe_error(error))
+
+    def _run_handler(self, task: Task) -> object:
+        try:
+            return self._runner.run(task)
+        except BaseException:
+            if self._leaving.is_set():
+                # No fault of the task's: keep it in hand for `_give_all_back`, which sets this.
+                task.lease_lost.wait()
+            raise
+
+    def _without_money(self, task: Task, refusal: BudgetRefused) -> Outcome | None:
+        if _passes(refusal, task):
+            self._put_off(task, str(refusal))
+            return None
+        # Says all that there is to say; a task that waits for budget is reported.
+        _log.warning("no money for task %s: %s", task.id, refusal)
+        return Outcome(error=str(refusal), retry_after=_seconds_until(refusal.deferred_until))
 
     def _put_off(self, task: Task, reason: str) -> None:
         """Leave a task that may not go on for a while to be given back."""
