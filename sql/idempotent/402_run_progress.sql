@@ -127,6 +127,12 @@ begin
 end
 $$;
 
+create or replace function devart_private.lock_of_compensation(p_run_id uuid)
+returns bigint language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select hashtextextended('devart compensation ' || p_run_id::text, 0)
+$$;
+
 -- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
 -- needs both of these locks. They come after all nodes.
 create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
@@ -134,7 +140,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if p_spares_run then
-        perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+        perform devart_private.take_lock(devart_private.lock_of_compensation(p_run_id));
     else
         perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
     end if;
@@ -155,7 +161,7 @@ begin
     ) then
         return true;
     end if;
-    return devart_private.try_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+    return devart_private.try_lock(devart_private.lock_of_compensation(p_run_id));
 end
 $$;
 
