@@ -144,6 +144,25 @@ async fn many_new_lanes_take_no_more_channels_than_one() -> Result<()> {
 }
 
 #[tokio::test]
+async fn two_thousand_new_lanes_do_not_keep_the_bridge_from_being_ready() -> Result<()> {
+    let db = database().await?;
+    for limit in ["max_lanes", "max_lanes_per_caller"] {
+        db.set(limit, json!(2_100)).await?;
+    }
+    sqlx::query(
+        "select devart.create_task('t', required_capabilities => array['c' || n])
+         from generate_series(1, 2000) n",
+    )
+    .execute(&db.owner)
+    .await?;
+    let broker = Broker::start().await?;
+    let bridge = Bridge::start(&db, &broker.url()).await?;
+    assert!(bridge.is_ready().await);
+    assert_eq!(bridge.connections().await, Some(1), "no reconnect");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_broker_short_of_memory_is_seen_and_costs_no_attempt() -> Result<()> {
     let db = database().await?;
     let broker = Broker::start().await?;
