@@ -5324,6 +5324,21 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0485_charges_by_time.sql', '21aa5e18d209cfdb1054c9f1a963991521db8f72ad3c44d8f1022bd5d17cf9ac');
 commit;
 
+-- ---- sql/incremental/0486_drafts_and_links.sql ----
+
+begin;
+-- Whether a pull request is a draft; and who has last added a dependency that could close a circle,
+-- so that one transaction changes that row once.
+
+set local role devart_owner;
+
+alter table devart_private.pull_requests add column is_draft boolean not null default false;
+
+alter table devart_private.dependency_order drop column changes, add column changed_by xid8;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0486_drafts_and_links.sql', '8e6cce0711e17b8e9f9091e6d303ec4f934eea1746fa0ea04132368d7b3cc1ae');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -9099,15 +9114,19 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off
 set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_may_close boolean := p_task_id = p_depends_on
+        or exists (select from devart.task_dependencies d where d.depends_on = p_task_id);
     v_sees_dependents boolean := current_setting('transaction_isolation') = 'read committed'
         or exists (select from devart.tasks t where t.id = p_task_id and t.created_at = now());
 begin
-    if v_sees_dependents and p_task_id <> p_depends_on
-       and not exists (
-           select from devart.task_dependencies d where d.depends_on = p_task_id) then
+    if v_sees_dependents and not v_may_close then
         return;
     end if;
-    update devart_private.dependency_order o set changes = o.changes + 1 where o.only_row;
+    update devart_private.dependency_order o set changed_by = pg_current_xact_id()
+    where o.only_row and o.changed_by is distinct from pg_current_xact_id();
+    if not v_may_close then
+        return;
+    end if;
     if exists (
         with recursive upstream (task_id) as (
             select p_depends_on
@@ -9538,7 +9557,7 @@ begin
         end if;
     end if;
     if v_is_known then
-        -- One made by an insert, or before there were digests, tells only its title.
+        -- One from before there were digests tells only its title.
         if v_task.id is null or v_task.title operator(pg_catalog.<>) create_task.title
            and v_task.request_digest is null
            or v_task.request_digest operator(pg_catalog.<>) v_digest then
@@ -9833,32 +9852,46 @@ commit;
 begin;
 -- Doing a task once more, as a new one.
 
+-- Its form without idempotency_key, beside which calls would be ambiguous.
+drop function if exists devart.replay_task(uuid, jsonb);
+
 -- Makes a task like this one, whatever became of it, and names it in replay_of. payload: another
 -- one, if not null. It belongs to no run and no parent, which have their result. It is trusted no
 -- more than the old one, and asks people again if that had to: others than those whose matter the
--- old one is, too.
--- Errors: P0002 no such task, 22023 payload, 42501.
-create or replace function devart.replay_task(task_id uuid, payload jsonb default null)
+-- old one is, too. idempotency_key: as of create_task.
+-- Errors: P0002 no such task, 22023 payload, 23505 the key was used for something else, 42501.
+create or replace function devart.replay_task(
+    task_id uuid, payload jsonb default null, idempotency_key text default null
+)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
 declare
+    v_digest bytea;
     v_task devart.tasks;
     v_old devart.approvals;
 begin
     perform devart_private.require_supervisor('tasks');
+    if replay_task.idempotency_key is not null then
+        v_digest := sha256(convert_to(concat(
+            'replay ', replay_task.task_id, replay_task.payload::devart.task_payload), 'UTF8'));
+    end if;
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
-        estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of
+        estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
+        idempotency_key, request_digest
     )
     select
         o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
         o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
-        o.needs_approval, o.trust, o.repository, o.id
+        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest
     from devart.tasks o where o.id = replay_task.task_id
+    on conflict (coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key)
+        where idempotency_key is not null do nothing
     returning t.* into v_task;
     if not found then
-        perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', replay_task.task_id), 'P0002');
+        return devart_private.earlier_replay(
+            replay_task.task_id, replay_task.idempotency_key, v_digest);
     end if;
     v_old.subject_id := replay_task.task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
@@ -9866,6 +9899,29 @@ begin
     from devart_private.involved_in_task(v_old) i
     group by i.id;
     perform devart_private.link_as(replay_task.task_id, v_task.id, null);
+    return v_task;
+end
+$$;
+
+-- What the caller has made under this key before, where replay_task has made nothing.
+-- Errors: as replay_task.
+create or replace function devart_private.earlier_replay(p_task_id uuid, p_key text, p_digest bytea)
+returns devart.tasks language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+begin
+    select t.* into v_task from devart.tasks t
+    where t.idempotency_key = p_key
+      and coalesce(t.created_by, '00000000-0000-0000-0000-000000000000')
+          = coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
+    if not found then
+        perform devart_private.refuse_argument(
+            'task_id', format('names no task: %s', p_task_id), 'P0002');
+    elsif v_task.request_digest is distinct from p_digest then
+        perform devart_private.refuse_argument(
+            'idempotency_key', 'was used for another task', '23505');
+    end if;
     return v_task;
 end
 $$;
@@ -12686,6 +12742,16 @@ begin;
 -- a service carries its own limit, the others are rows of devart.budgets. Whether a window has
 -- ended is asked where limits are locked (320_money_scopes.sql). Lock order: ARCHITECTURE.md.
 
+-- A time zone's name for `at time zone`, which without the colon takes CET for the abbreviation,
+-- and that has no summer.
+create or replace function devart_private.zone(p_time_zone text)
+returns text language plpgsql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_time_zone ~ '^[A-Za-z]{3,4}$' then ':' else '' end || p_time_zone;
+end
+$$;
+
 -- The window of the local calendar that contains p_at. Windows follow each other without gaps, also
 -- where a day begins at a time that the clocks skip or have twice. Weeks begin on Monday.
 create or replace function devart_private.budget_window(
@@ -12696,7 +12762,8 @@ language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_step interval := case p_period when 'none' then null else '1 ' || p_period::text end;
-    v_local timestamp := date_trunc(nullif(p_period, 'none')::text, p_at at time zone p_time_zone);
+    v_zone text := devart_private.zone(p_time_zone);
+    v_local timestamp := date_trunc(nullif(p_period, 'none')::text, p_at at time zone v_zone);
 begin
     if p_period = 'none' then
         window_start := p_at;
@@ -12704,11 +12771,11 @@ begin
         return;
     end if;
     -- Midnight that comes twice counts the second time: until then it is the day before.
-    if v_local at time zone p_time_zone > p_at then
+    if v_local at time zone v_zone > p_at then
         v_local := v_local - v_step;
     end if;
-    window_start := v_local at time zone p_time_zone;
-    window_end := (v_local + v_step) at time zone p_time_zone;
+    window_start := v_local at time zone v_zone;
+    window_end := (v_local + v_step) at time zone v_zone;
 end
 $$;
 
@@ -13819,6 +13886,24 @@ begin;
 -- Widening an open hold, for work that takes longer or costs more than was thought. (Who may, what
 -- usage costs and what is answered is native: pg_devart/src/money/extend.rs.)
 
+-- The budgets that more money on a hold is for. Once its agent has its task no more, also those of
+-- what it has in hand now: an old hold is no way around them.
+create or replace function devart_private.budgets_of_more(p_agent_id uuid, p_task_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_task_id is null or exists (
+        select from devart.tasks t
+        where t.id = p_task_id and t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'
+    ) then
+        return devart_private.budgets_of(p_agent_id, p_task_id);
+    end if;
+    return array(
+        select unnest(devart_private.budgets_of(p_agent_id, p_task_id))
+        union select unnest(devart_private.budgets_of(p_agent_id, null)) order by 1);
+end
+$$;
+
 -- Why a hold cannot be widened as it is: its service is out of service, or a window that admitted
 -- it has ended, or a limit applies by now that it does not count in. Null when it can. What it
 -- counts in is locked. While the service is deferred, a call that goes on may cost more than was
@@ -13849,7 +13934,7 @@ begin
         reason := 'the window that admitted the hold has ended: reserve again';
     elsif exists (
         select from devart.budgets b
-        where b.id = any (devart_private.budgets_of(p_hold.agent_id, p_hold.task_id))
+        where b.id = any (devart_private.budgets_of_more(p_hold.agent_id, p_hold.task_id))
           and b.hard_limit and b.id <> all (p_hold.budget_ids)
     ) then
         code := 'reserve_anew';
@@ -13917,7 +14002,7 @@ declare
     v_is_share boolean;
 begin
     perform devart_private.require_same_by_now(
-        'select devart_private.budgets_of($1, $2)::text', p_hold.agent_id, p_hold.task_id);
+        'select devart_private.budgets_of_more($1, $2)::text', p_hold.agent_id, p_hold.task_id);
     v_has_closed := devart_private.lock_limits_of(p_hold);
     select t.scope, t.scope_id, t.room, t.is_share into scope, scope_id, room, v_is_share
     from devart_private.tightest_limit_of(p_hold) t;
@@ -16312,6 +16397,12 @@ begin
 end
 $$;
 
+create or replace function devart_private.lock_of_compensation(p_run_id uuid)
+returns bigint language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select hashtextextended('devart compensation ' || p_run_id::text, 0)
+$$;
+
 -- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
 -- needs both of these locks. They come after all nodes.
 create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
@@ -16319,7 +16410,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if p_spares_run then
-        perform devart_private.take_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+        perform devart_private.take_lock(devart_private.lock_of_compensation(p_run_id));
     else
         perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
     end if;
@@ -16340,7 +16431,7 @@ begin
     ) then
         return true;
     end if;
-    return devart_private.try_lock(hashtextextended('devart compensation ' || p_run_id, 0));
+    return devart_private.try_lock(devart_private.lock_of_compensation(p_run_id));
 end
 $$;
 
@@ -17433,8 +17524,9 @@ create or replace function devart_private.moment_of(p_local timestamp, p_time_zo
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_after timestamptz := p_local at time zone p_time_zone;
-    v_gap interval := (v_after at time zone p_time_zone) - p_local;
+    v_zone text := devart_private.zone(p_time_zone);
+    v_after timestamptz := p_local at time zone v_zone;
+    v_gap interval := (v_after at time zone v_zone) - p_local;
     v_before timestamptz := v_after - v_gap;
     v_middle timestamptz;
 begin
@@ -17443,7 +17535,7 @@ begin
     end if;
     while v_after - v_before > interval '1 second' loop
         v_middle := date_trunc('second', v_before + (v_after - v_before) / 2);
-        if (v_middle at time zone p_time_zone) > p_local then
+        if (v_middle at time zone v_zone) > p_local then
             v_after := v_middle;
         else
             v_before := v_middle;
@@ -17460,11 +17552,12 @@ create or replace function devart_private.next_start(
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_local timestamp := p_after at time zone p_time_zone;
+    v_zone text := devart_private.zone(p_time_zone);
+    v_local timestamp := p_after at time zone v_zone;
     v_next timestamptz;
 begin
     -- The clock is about to go back: what it shows once more counts the second time.
-    if ((p_after + interval '3 hours') at time zone p_time_zone) - v_local < interval '3 hours' then
+    if ((p_after + interval '3 hours') at time zone v_zone) - v_local < interval '3 hours' then
         v_local := v_local - interval '3 hours';
     end if;
     loop
@@ -17718,20 +17811,40 @@ set search_path = pg_catalog, pg_temp as $$
     ) l
 $$;
 
--- What a schedule does by itself that keeps failing; people are told.
-create or replace function devart_private.pause_schedule(p_schedule devart.schedules)
-returns void language plpgsql
+-- Pauses a schedule that keeps failing, which the caller has locked; people are told. Gives the
+-- reason; null when it goes on.
+create or replace function devart_private.pause_if_failing(p_schedule devart.schedules)
+returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_reason text := format('%s runs in a row have failed', p_schedule.pause_after_failures);
 begin
+    if not devart_private.keeps_failing(p_schedule) then
+        return null;
+    end if;
     update devart.schedules s set is_active = false, reason = v_reason
     where s.id = p_schedule.id;
     perform devart_private.alert('schedule_paused', 'schedule ' || p_schedule.id,
         jsonb_build_object(
             'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason));
+    return v_reason;
 end
 $$;
+
+-- The same for the schedule of a run that has failed. One that somebody has locked, or whose start
+-- is due, is paused at that start.
+create or replace function devart_private.pause_schedule_of(p_run_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.pause_if_failing(s) from (
+        select s.* from devart.schedules s
+        where s.is_active and s.due_at > now() and s.id = (
+            select r.schedule_id from devart.workflow_runs r
+            where r.id = p_run_id and r.status = 'FAILED')
+        for no key update skip locked) s
+$$;
+
+drop function if exists devart_private.pause_schedule(devart.schedules);
 
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
@@ -17818,6 +17931,7 @@ declare
     v_until timestamptz := clock_timestamp() + interval '2 seconds';
     v_schedule devart.schedules;
     v_start record;
+    v_why_paused text;
     v_count int := 0;
 begin
     for v_schedule in
@@ -17826,12 +17940,10 @@ begin
         loop
             exit when v_schedule.due_at > clock_timestamp() or v_schedule.due_at is null
                 or clock_timestamp() > v_until;
-            if devart_private.keeps_failing(v_schedule) then
-                perform devart_private.pause_schedule(v_schedule);
-                exit;
-            end if;
-            insert into devart.schedule_starts (schedule_id, planned_at)
-            values (v_schedule.id, v_schedule.next_at) on conflict do nothing;
+            v_why_paused := devart_private.pause_if_failing(v_schedule);
+            insert into devart.schedule_starts (schedule_id, planned_at, reason)
+            values (v_schedule.id, v_schedule.next_at, v_why_paused) on conflict do nothing;
+            exit when v_why_paused is not null;
             if found then
                 select * into v_start from devart_private.make_start(v_schedule);
                 update devart.schedule_starts t
@@ -17839,6 +17951,8 @@ begin
                     has_failed = v_start.has_failed
                 where t.schedule_id = v_schedule.id and t.planned_at = v_schedule.next_at;
                 v_count := v_count + (v_start.run_id is not null)::int;
+                exit when v_start.has_failed
+                    and devart_private.pause_if_failing(v_schedule) is not null;
             end if;
             v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
             v_schedule.due_at :=
@@ -18130,7 +18244,7 @@ $$;
 
 -- Goes on cancelling what is left of these runs, for two seconds; what people are just retrying is
 -- theirs. Also what was still locked when they ended, or was made by who did not see that yet: a
--- row stays until nobody is left who could.
+-- row stays until nobody is left who could. Their schedules learn of failures here.
 create or replace function devart_private.tidy_ended_work(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -18156,6 +18270,7 @@ begin
         end loop;
         exit when v_work.reached is not null;
         perform devart_private.finish_ended_work(v_work);
+        perform devart_private.pause_schedule_of(v_work.run_id);
     end loop;
     if v_work.reached is not null then
         update devart_private.ended_work w set reached = v_work.reached
@@ -19547,6 +19662,27 @@ begin
 end
 $$;
 
+-- Whoever writes it: a vote for one's own request is there only under self_approval, and marked.
+-- Errors: 23514.
+create or replace function devart_private.approval_votes_not_own()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not (new.is_own_request and devart_private.setting('self_approval') = 'true') and exists (
+        select from devart.approvals a
+        where a.id = new.approval_id and new.voter = any (devart_private.approval_interested(a))
+    ) then
+        perform devart_private.refuse_argument(
+            'voter', 'must not approve their own request', '23514');
+    end if;
+    return null;
+end
+$$;
+drop trigger if exists approval_votes_not_own on devart.approval_votes;
+create constraint trigger approval_votes_not_own
+    after insert or update of approval_id, voter, approve, is_own_request on devart.approval_votes
+    for each row when (new.approve) execute function devart_private.approval_votes_not_own();
+
 -- Refuses another vote of the same voter. Errors: 23505.
 create or replace function devart_private.refuse_second_vote(p_approval_id uuid, p_voter uuid)
 returns void language plpgsql stable
@@ -20239,16 +20375,17 @@ begin
 end
 $$;
 
+-- As text, which content_digest is of: 1.0 is not 1.
 create or replace trigger tasks_after_content_edit
     after update of title, description, payload, service_id, estimated_cost_usd,
         required_capabilities
     on devart.tasks
     for each row when (
-        (new.title::text, new.description::text, new.payload, new.service_id,
-         new.estimated_cost_usd::numeric, new.required_capabilities::text[])
+        (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
+         new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
         is distinct from
-        (old.title::text, old.description::text, old.payload, old.service_id,
-         old.estimated_cost_usd::numeric, old.required_capabilities::text[])
+        (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
+         old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[])
     )
     execute function devart_private.tasks_after_content_edit();
 
@@ -23812,8 +23949,9 @@ select
     case when s.window_end > now() then s.spent_usd else 0 end as spent_usd,
     case
         when s.window_end > now() then nullif(s.window_end, 'infinity')
-        else (date_trunc(s.period::text, now() at time zone s.time_zone)
-              + ('1 ' || s.period)::interval) at time zone s.time_zone
+        -- The colon: as devart_private.zone, which readers may not call.
+        else (date_trunc(s.period::text, now() at time zone (':' || s.time_zone))
+              + ('1 ' || s.period)::interval) at time zone (':' || s.time_zone)
     end as window_end,
     case when f.hour is not null
         then greatest(f.hour, date_trunc('hour', now(), 'UTC') - interval '7 days') end as since,
@@ -25426,6 +25564,12 @@ set search_path = pg_catalog, pg_temp as $$
     )
 $$;
 
+create or replace function devart_private.why_draft_waits()
+returns text language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select 'it is a draft: its review begins when it is ready'
+$$;
+
 -- What names a repository or a pull request, as short as an index wants it: a long text as its
 -- digest, since two that begin alike are not the same.
 create or replace function devart_private.github_name(p_name text)
@@ -25551,6 +25695,11 @@ begin
     v_has_moved := coalesce(v_before.about ->> 'base_ref' <> v_about ->> 'base_ref', false);
     update devart_private.pull_requests p
     set head_sha = v_head, updated_at = v_at, is_closed = v_action = 'closed',
+        -- Of events of one second, that which changes it knows best.
+        is_draft = case
+            when v_action = 'converted_to_draft' then true
+            when v_action in ('synchronize', 'edited') and v_at = p.updated_at then p.is_draft
+            else coalesce(p_payload #> '{pull_request,draft}' = 'true', false) end,
         changed_at = case when v_before.head_sha = v_head and not v_has_moved
             then coalesce(p.changed_at, v_at) else v_at end,
         head_before = coalesce(
@@ -25577,8 +25726,7 @@ begin
     why_not := case
         when v_end is not null
             then v_end || case when v_has_cancelled then ': its review was cancelled' else '' end
-        when p_payload #> '{pull_request,draft}' = 'true'
-            then 'it is a draft: its review begins when it is ready'
+        when pull_request.is_draft then devart_private.why_draft_waits()
     end;
 end
 $$;
@@ -25754,6 +25902,7 @@ set search_path = pg_catalog, pg_temp as $$
         when p_pull_request.about is null or p_pull_request.head_sha <> p_head
             then 'devart knows no such pull request yet: the next push begins a review'
         when p_pull_request.is_closed then 'the pull request is closed'
+        when p_pull_request.is_draft then devart_private.why_draft_waits()
         when p_at < p_pull_request.changed_at and exists (
             select from devart_private.github_links l
             where l.pull_request_id = p_pull_request.id and l.head_sha = p_pull_request.head_sha)
@@ -26158,7 +26307,8 @@ begin
 end
 $$;
 
--- Cancels what is left of the reviews of these pull requests. Returns whether there was anything.
+-- Cancels what is left of the reviews of these pull requests, with what agents have made below
+-- them. Returns whether there was anything.
 create or replace function devart_private.cancel_reviews(
     p_pull_request_ids bigint[], p_reason text
 )
@@ -26166,10 +26316,16 @@ returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_open uuid[] := array(
-        select t.id
-        from devart_private.github_links l join devart.tasks t on t.id = l.task_id
-        where l.pull_request_id = any (p_pull_request_ids)
-          and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
+        with recursive work (id, status) as (
+            select t.id, t.status
+            from devart_private.github_links l join devart.tasks t on t.id = l.task_id
+            where l.pull_request_id = any (p_pull_request_ids)
+              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+            union
+            select c.id, c.status from work w cross join lateral (
+                select c.id, c.status from devart.tasks c where c.parent_task_id = w.id offset 0) c
+        )
+        select w.id from work w where w.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
     v_has_cancelled boolean;
     v_has_ended_runs boolean;
 begin
@@ -31516,6 +31672,40 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/880_rows_by_hand.sql ----
+
+begin;
+-- Operators may write most tables past devart's functions. Each column of times or of JSON there
+-- that has no domain is looked at by pg_devart/src/by_hand.rs, which the triggers of tasks call by
+-- themselves.
+
+do $$
+declare
+    v_table regclass;
+    v_columns text;
+begin
+    for v_table, v_columns in
+        select c.oid, string_agg(quote_ident(a.attname), ', ' order by a.attname)
+        from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid
+        where c.relnamespace = 'devart'::regnamespace and c.relkind in ('r', 'p')
+          and c.oid <> 'devart.tasks'::regclass
+          and a.atttypid = any ('{timestamptz, date, tstzrange[], jsonb}'::regtype[])
+        group by c.oid order by c.relname
+    loop
+        -- Triggers go by their names: this one first, lest another stumbles over such a value.
+        execute format(
+            'create or replace trigger admit_insert before insert on %s
+             for each row execute function devart_private.check_row_by_hand()', v_table);
+        -- Not before: that would lock each row first, whichever columns change.
+        execute format(
+            'create or replace trigger admit_update after update of %s on %s
+             for each row execute function devart_private.check_row_by_hand()', v_columns, v_table);
+    end loop;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/900_policies.sql ----
 
 begin;
@@ -31996,7 +32186,7 @@ grant execute on function
     devart.overview(), devart.health(), devart.webhook_deliveries(uuid, int),
     devart.task_messages(uuid),
     devart.task_counts(devart.task_priority, uuid, uuid, boolean, devart.task_trust),
-    devart.replay_task(uuid, jsonb), devart.change_tasks(uuid[], text, text),
+    devart.replay_task(uuid, jsonb, text), devart.change_tasks(uuid[], text, text),
     devart.agent_keys(uuid), devart.agent_activity(uuid[], timestamptz),
     devart.snooze(uuid, timestamptz), devart.saved_views(), devart.save_view(text, text, text),
     devart.delete_view(uuid), devart.audit_entries(text, text, text, bigint, int),
