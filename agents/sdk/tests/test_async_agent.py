@@ -472,3 +472,22 @@ def test_the_signal_of_a_forked_child_is_not_the_agents(api: StandIn) -> None:
 
     assert _run(work()) == 2
     assert child.exitcode == -signal.SIGTERM
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_nor_is_the_signal_of_a_child_that_was_forked_this_moment(api: StandIn) -> None:
+    api.offer()
+
+    async def handle(_: Task) -> None:
+        child = multiprocessing.get_context("fork").Process(target=signal.pause)
+        child.start()
+        child.terminate()
+        child.join(10)
+        child.kill()
+        api.offer()
+
+    async def work() -> int:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            return await sdk.start_consuming(handle, signals=True, max_tasks=5)
+
+    assert _run(work()) == 5

@@ -110,13 +110,26 @@ class _Wakeup:
 
 @functools.cache
 def _keep_forks_quiet() -> None:
-    """Keep the signals of a forked child, such as a pool's, from passing for its parent's."""
+    """Keep the signals of a forked child, such as a pool's, from passing for its parent's.
+
+    They are blocked until the child has forgotten the descriptor: it may be ended at once.
+    """
+    forking = threading.local()
+
+    def block() -> None:
+        # Asked apart: a handler may raise from the call that blocks, when that is done already.
+        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
+        signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
+
+    def unblock() -> None:
+        signal.pthread_sigmask(signal.SIG_SETMASK, forking.mask)
 
     def forget_descriptor() -> None:
         if any(_listeners.values()):
             signal.set_wakeup_fd(-1)
+        unblock()
 
-    os.register_at_fork(after_in_child=forget_descriptor)
+    os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=forget_descriptor)
 
 
 def _tell_all(reader: socket.socket, wakeup: _Wakeup, listeners: list[Tell]) -> None:
