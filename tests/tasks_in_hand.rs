@@ -72,6 +72,29 @@ async fn claims_of_the_same_moment_share_the_room_and_one_that_is_ended_leaves_i
     Ok(())
 }
 
+#[tokio::test]
+async fn room_that_was_made_and_rolled_back_is_none() -> Result<()> {
+    let preloaded = cluster::durable().await?;
+    let url = preloaded.url("devart");
+    for (begin, undo) in [
+        ("begin", "rollback"),
+        ("begin; savepoint s", "rollback to s"),
+    ] {
+        let agent = agent(&url).await?;
+        let mut session = PgConnection::connect(&url).await?;
+        let mut complete = String::new();
+        for held in claim_batch(&mut session, agent, 80).await? {
+            let (task, lease) = (held.task_id, held.lease_token);
+            complete += &format!("select devart.complete_task('{task}', '{lease}');");
+        }
+        let claim = format!("select devart.claim_tasks('{agent}', 1)");
+        run_sql(&mut session, format!("{begin}; {complete} {claim}; {undo}")).await?;
+        let more = claim_batch(&mut session, agent, 5).await?;
+        assert!(more.is_empty(), "{undo}");
+    }
+    Ok(())
+}
+
 /// Runs the statement as soon as so many claims wait.
 async fn once_at_the_gate(keeper: &mut PgConnection, claims: usize, statement: String) {
     let look = format!("select 1 / (count(*) = {claims})::int {AT_THE_GATE}");

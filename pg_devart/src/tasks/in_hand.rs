@@ -17,6 +17,7 @@ use crate::caller;
 use crate::pg::clock;
 use crate::pg::index::{Index, Key, Purpose};
 use crate::pg::spi::{self, Session};
+use crate::pg::transaction::{Ends, Watch};
 use crate::settings;
 
 const IN_PROGRESS: Index = Index {
@@ -26,6 +27,13 @@ const IN_PROGRESS: Index = Index {
 };
 /// Of so many agents a session remembers what it counted.
 const MOST_AGENTS: usize = 1_000;
+
+/// A count has seen the transaction's own changes, such as tasks that it has completed.
+static WATCH: Watch = Watch::new(Ends {
+    given_up: forget,
+    subtransaction_rolled_back: |_| forget(),
+    ..Ends::NOTHING
+});
 
 thread_local! {
     static ALLOWANCES: RefCell<HashMap<Uuid, Allowance>> = RefCell::default();
@@ -73,12 +81,17 @@ fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asked: Asked) -> us
 }
 
 fn remember(agent_id: Uuid, allowance: Allowance) {
+    WATCH.begin();
     ALLOWANCES.with_borrow_mut(|known| {
         if known.len() >= MOST_AGENTS {
             known.clear();
         }
         known.insert(agent_id, allowance);
     });
+}
+
+fn forget() {
+    ALLOWANCES.with_borrow_mut(HashMap::clear);
 }
 
 fn left(session: &Session, agent_id: Uuid) -> usize {
