@@ -151,23 +151,8 @@ def test_a_handler_is_a_function(sdk: AgentSDK, handler: Any) -> None:
         sdk.run(handler)
 
 
-@pytest.mark.parametrize("key", ["", "k\u00e4y", "a\nb", "k" * 201, "\0"])
-def test_an_idempotency_key_is_what_a_header_can_carry(sdk: AgentSDK, key: str) -> None:
-    calls: list[Callable[[], object]] = [
-        lambda: sdk.start("t", key),
-        lambda: sdk.create_task("T", key=key),
-        lambda: sdk.charge("s", 1, idempotency_key=key),
-        lambda: sdk.reserve("s", 1, idempotency_key=key),
-        lambda: sdk.spend("s", estimate=1, idempotency_key=key),
-    ]
-    for call in calls:
-        with pytest.raises(ValueError, match=r"must be 1 to 200 printable ASCII"):
-            call()
-
-
-@pytest.mark.parametrize("key", [" ", "part 1 ", " part 1"])
-def test_an_idempotency_key_has_no_blank_at_its_ends(sdk: AgentSDK, key: str) -> None:
-    calls: list[Callable[[], object]] = [
+def _calls_with(sdk: AgentSDK, key: str) -> list[Callable[[], object]]:
+    return [
         lambda: sdk.start("t", key),
         lambda: sdk.create_task("T", key=key),
         lambda: sdk.charge("s", 1, idempotency_key=key),
@@ -176,7 +161,18 @@ def test_an_idempotency_key_has_no_blank_at_its_ends(sdk: AgentSDK, key: str) ->
         lambda: sdk.mark_dispatched("h", key=key),
         lambda: sdk.extend("h", 1, key=key),
     ]
-    for call in calls:
+
+
+@pytest.mark.parametrize("key", ["", "k\u00e4y", "a\nb", "k" * 201, "\0"])
+def test_an_idempotency_key_is_what_a_header_can_carry(sdk: AgentSDK, key: str) -> None:
+    for call in _calls_with(sdk, key):
+        with pytest.raises(ValueError, match=r"must be 1 to 200 printable ASCII"):
+            call()
+
+
+@pytest.mark.parametrize("key", [" ", "part 1 ", " part 1"])
+def test_an_idempotency_key_has_no_blank_at_its_ends(sdk: AgentSDK, key: str) -> None:
+    for call in _calls_with(sdk, key):
         with pytest.raises(ValueError, match=r"^(idempotency_)?key must .* without a blank"):
             call()
 
