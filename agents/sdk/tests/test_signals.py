@@ -11,16 +11,16 @@ from pathlib import Path
 import pytest
 from admin import Admin, Agent
 from broker import Broker
+from exiting_agent import PLACES
+from loops import RUNS
 from stand_in import StandIn
-
-_PROGRAM = Path(__file__).with_name("slow_agent.py")
 
 
 class AgentProcess:
     """An agent whose tasks take as many seconds as their payload says."""
 
-    def __init__(self, *arguments: str) -> None:
-        command = [sys.executable, str(_PROGRAM), *arguments]
+    def __init__(self, *arguments: str, program: str = "slow_agent.py") -> None:
+        command = [sys.executable, str(Path(__file__).with_name(program)), *arguments]
         self._process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
     def wait_for_line(self, expected: str) -> None:
@@ -124,6 +124,26 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
 
         assert process.exit_status() in {130, 143}
         assert api.asked("release") == [{"lease_token": token}]
+        assert api.asked("report-failure") == []
+    finally:
+        process.end()
+
+
+@pytest.mark.parametrize("loop_name", RUNS)
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, -2), (signal.SIGTERM, 7)])
+def test_the_exit_of_a_signal_handler_is_the_programs_whatever_code_it_meets(
+    api: StandIn, loop_name: str, place: str, number: signal.Signals, status: int
+) -> None:
+    token = api.offer()
+    process = AgentProcess(api.url, loop_name, place, program="exiting_agent.py")
+    try:
+        process.wait_for_line("working")
+
+        process.send(number)
+
+        assert process.exit_status() == status
+        assert {body["lease_token"] for body in api.asked("release")} == {token}
         assert api.asked("report-failure") == []
     finally:
         process.end()

@@ -103,9 +103,8 @@ _WAITS = frozenset(
         ("threading", "_shutdown"),
         ("multiprocessing.util", "_exit_function"),
         ("asyncio.runners", "_cancel_all_tasks"),
-        # A handler that was given up, or an asyncio task of one, blocks the caller's loop.
-        ("devart.handler", "_outcome"),
-        ("devart.exits", "_step"),
+        # A handler that was given up, or what it left on the caller's loop, blocks that loop.
+        ("devart.exits", "__call__"),
     }
 )
 

@@ -1,0 +1,321 @@
+"""An exit in anything that a handler leaves on the event loop ends its task, and nothing else."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import re
+import signal
+import socket
+import sys
+import threading
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+import pytest
+from loops import RUNS
+from stand_in import StandIn
+
+from devart import AgentSDK, AsyncAgentSDK, Task
+
+Leave = Callable[..., None]
+Way = Callable[[asyncio.AbstractEventLoop, Leave], object]
+
+_PATIENCE_SECONDS = 30
+_with_each_loop = pytest.mark.parametrize("loop_name", RUNS)
+
+
+def _exit(*_: object) -> None:
+    sys.exit(3)
+
+
+def _interrupt(*_: object) -> None:
+    raise KeyboardInterrupt
+
+
+async def _for_ever() -> None:
+    await asyncio.Event().wait()
+
+
+async def _call(leave: Leave) -> None:
+    await asyncio.sleep(0)
+    leave()
+
+
+async def _await_a_hand_built_task(_: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    await asyncio.Task(_call(leave))
+
+
+async def _await_a_task_of_another_context(loop: Any, leave: Leave) -> None:
+    if sys.version_info < (3, 11):
+        await loop.create_task(_call(leave))
+    else:
+        await loop.create_task(_call(leave), context=contextvars.Context())
+
+
+async def _when_done(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    future = loop.create_future()
+    future.add_done_callback(leave)
+    # What counts is who added the callback, not who ends the future.
+    contextvars.Context().run(future.set_result, None)
+
+
+def _await_a_future(pending: bool) -> Way:
+    """As with the future of a process pool, whose error comes without a traceback."""
+
+    async def wait(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+        future = loop.create_future()
+        with pytest.raises((SystemExit, KeyboardInterrupt)) as raised:
+            leave()
+        loop.call_soon(future.set_exception, raised.value.with_traceback(None))
+        if not pending:
+            await asyncio.wait([future])
+        await future
+
+    return wait
+
+
+async def _from_a_thread(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    await asyncio.to_thread(loop.call_soon_threadsafe, leave)
+
+
+def _when_ready(what: str) -> Way:
+    async def watch(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+        ours, theirs = socket.socketpair()
+        with ours, theirs:
+            theirs.send(b"!")
+            getattr(loop, f"add_{what}")(ours.fileno(), leave)
+            try:
+                await _for_ever()
+            finally:
+                getattr(loop, f"remove_{what}")(ours.fileno())
+
+    return watch
+
+
+async def _in_a_protocol_that_is_set_later(loop: Any, leave: Leave) -> None:
+    ours, theirs = socket.socketpair()
+    transport, _ = await loop.create_connection(asyncio.Protocol, sock=ours)
+    with theirs, contextlib.closing(transport):
+        members = {"data_received": leave, "__slots__": ()}
+        transport.set_protocol(type("Leaving", (asyncio.Protocol,), members)())
+        theirs.send(b"!")
+        await _for_ever()
+
+
+def _in_a_protocol(method: str) -> Way:
+    async def connect(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+        ours, theirs = socket.socketpair()
+        with theirs:
+            theirs.send(b"!")
+        protocol = type("Leaving", (asyncio.Protocol,), {method: leave})
+        transport: asyncio.Transport
+        transport, _ = await loop.create_connection(protocol_factory=protocol, sock=ours)
+        with contextlib.closing(transport):
+            await _for_ever()
+
+    return connect
+
+
+async def _in_a_server(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    protocol = type("Leaving", (asyncio.Protocol,), {"eof_received": leave})
+    with contextlib.closing(await loop.create_server(protocol, "127.0.0.1")) as server:
+        socket.create_connection(server.sockets[0].getsockname()).close()
+        await _for_ever()
+
+
+async def _at_a_datagram(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    protocol = type("Leaving", (asyncio.DatagramProtocol,), {"datagram_received": leave})
+    transport: asyncio.DatagramTransport
+    transport, _ = await loop.create_datagram_endpoint(protocol, ("127.0.0.1", 0))
+    with contextlib.closing(transport):
+        transport.sendto(b"!", transport.get_extra_info("sockname"))
+        await _for_ever()
+
+
+async def _at_the_end_of_a_child(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    protocol = type("Leaving", (asyncio.SubprocessProtocol,), {"process_exited": leave})
+    transport: asyncio.SubprocessTransport
+    transport, _ = await loop.subprocess_exec(protocol, "cat", stdout=None, stderr=None)
+    with contextlib.closing(transport):
+        transport.get_pipe_transport(0).close()  # type: ignore[union-attr]
+        await _for_ever()
+
+
+async def _at_a_signal(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
+    loop.add_signal_handler(signal.SIGUSR1, leave)
+    try:
+        signal.raise_signal(signal.SIGUSR1)
+        await _for_ever()
+    finally:
+        loop.remove_signal_handler(signal.SIGUSR1)
+
+
+_WAYS: dict[str, Way] = {
+    "awaited_task": _await_a_hand_built_task,
+    "other_context": _await_a_task_of_another_context,
+    "forgotten_task": lambda _, leave: asyncio.Task(_call(leave)),
+    "pending_future": _await_a_future(pending=True),
+    "ended_future": _await_a_future(pending=False),
+    "call_soon": lambda loop, leave: loop.call_soon(leave),
+    "by_keyword": lambda loop, leave: loop.call_soon(callback=leave),
+    "call_later": lambda loop, leave: loop.call_later(0.001, leave),
+    "call_at": lambda loop, leave: loop.call_at(loop.time() + 0.001, leave),
+    "call_soon_threadsafe": _from_a_thread,
+    "add_done_callback": _when_done,
+    "add_reader": _when_ready("reader"),
+    "add_writer": _when_ready("writer"),
+    "connection_made": _in_a_protocol("connection_made"),
+    "data_received": _in_a_protocol("data_received"),
+    "eof_received": _in_a_protocol("eof_received"),
+    "connection_lost": _in_a_protocol("connection_lost"),
+    "server": _in_a_server,
+    "datagram_received": _at_a_datagram,
+    "process_exited": _at_the_end_of_a_child,
+}
+_with_each_end = pytest.mark.parametrize(
+    ("leave", "said"), [(_exit, "SystemExit.+3"), (_interrupt, "KeyboardInterrupt")]
+)
+
+
+async def _failure_is_reported(api: StandIn) -> None:
+    while not api.asked("report-failure"):
+        await asyncio.sleep(0.01)
+
+
+def _beside_an_innocent(api: StandIn, way: Way, leave: Leave) -> Callable[[Task], Awaitable[None]]:
+    """Offer two tasks, and return their handler: the guilty one waits for what never comes."""
+    api.offer(task_id="innocent")
+    api.offer(task_id="harm")
+
+    async def work(task: Task) -> None:
+        if task.id == "innocent":
+            await _failure_is_reported(api)
+            return
+        if asyncio.iscoroutine(begun := way(asyncio.get_running_loop(), leave)):
+            await begun
+        await _for_ever()
+
+    return lambda task: asyncio.wait_for(work(task), _PATIENCE_SECONDS)
+
+
+def _consume(api: StandIn, loop_name: str, handler: Callable[[Task], object], tasks: int) -> None:
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handler, prefetch=tasks, max_tasks=tasks)
+
+    try:
+        RUNS[loop_name](work())
+    except (SystemExit, KeyboardInterrupt):  # it would end pytest
+        pytest.fail("the loop was ended")
+
+
+def _assert_only_the_guilty_failed(api: StandIn, said: str) -> None:
+    assert [body["lease_token"] for body in api.asked("status")] == ["innocent"]
+    [failure] = api.asked("report-failure")
+    assert failure["lease_token"] == "harm"
+    assert re.search(said, failure["error"].splitlines()[0])
+    assert api.asked("release") == []
+
+
+@_with_each_loop
+@_with_each_end
+@pytest.mark.parametrize("way", [*_WAYS.values(), _at_a_signal], ids=[*_WAYS, "signal_handler"])
+def test_an_exit_on_the_callers_loop_fails_its_task_only(
+    api: StandIn, loop_name: str, way: Way, leave: Leave, said: str
+) -> None:
+    _consume(api, loop_name, _beside_an_innocent(api, way, leave), 2)
+    _assert_only_the_guilty_failed(api, said)
+
+
+def test_on_pythons_loop_so_does_that_of_a_protocol_that_no_factory_made(api: StandIn) -> None:
+    _consume(api, "asyncio", _beside_an_innocent(api, _in_a_protocol_that_is_set_later, _exit), 2)
+    _assert_only_the_guilty_failed(api, "SystemExit")
+
+
+@_with_each_end
+@pytest.mark.parametrize("way", _WAYS.values(), ids=_WAYS)
+def test_an_exit_on_the_loop_of_the_blocking_client_fails_its_task_only(
+    api: StandIn, way: Way, leave: Leave, said: str
+) -> None:
+    with AgentSDK(api.url, "dva_key") as sdk:
+        sdk.start_consuming(_beside_an_innocent(api, way, leave), prefetch=2, max_tasks=2)
+    _assert_only_the_guilty_failed(api, said)
+
+
+@_with_each_loop
+def test_an_exit_that_a_plain_handler_sends_to_the_loop_fails_its_task(
+    api: StandIn, loop_name: str
+) -> None:
+    api.offer()
+
+    async def work() -> None:
+        loop, passed = asyncio.get_running_loop(), threading.Event()
+
+        def handle(_: Task) -> None:
+            loop.call_soon_threadsafe(_exit)
+            loop.call_soon_threadsafe(passed.set)
+            passed.wait(_PATIENCE_SECONDS)
+
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, max_tasks=1)
+
+    RUNS[loop_name](work())
+    assert "SystemExit(3)" in api.asked("report-failure")[0]["error"]
+
+
+@_with_each_loop
+def test_an_exit_after_the_end_of_its_task_is_logged(
+    api: StandIn, loop_name: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    api.offer()
+
+    async def work() -> None:
+        later = asyncio.get_running_loop().create_future()
+
+        async def handle(_: Task) -> None:
+            later.add_done_callback(_exit)
+
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, max_tasks=1)
+        later.set_result(None)
+        await asyncio.sleep(0)
+
+    RUNS[loop_name](work())
+    assert len(api.asked("status")) == 1
+    assert "SystemExit(3)" in caplog.text
+
+
+@_with_each_loop
+def test_the_callers_own_exit_ends_the_loop_although_a_handler_woke_it(
+    api: StandIn, loop_name: str
+) -> None:
+    token = api.offer()
+
+    async def work() -> None:
+        begun = asyncio.get_running_loop().create_future()
+        begun.add_done_callback(_exit)
+
+        async def handle(_: Task) -> None:
+            begun.set_result(None)
+            await asyncio.sleep(_PATIENCE_SECONDS)
+
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, max_tasks=1)
+
+    with pytest.raises(SystemExit):
+        RUNS[loop_name](work())
+    assert api.asked("report-failure") == []
+    assert api.asked("release") == [{"lease_token": token}]
+
+
+@_with_each_loop
+def test_the_loop_still_refuses_a_coroutine_as_a_callback(api: StandIn, loop_name: str) -> None:
+    api.offer()
+
+    async def handle(_: Task) -> None:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _for_ever)
+
+    _consume(api, loop_name, handle, 1)
+    assert api.asked("report-failure")[0]["error"].startswith("TypeError: coroutines cannot")
