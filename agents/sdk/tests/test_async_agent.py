@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import multiprocessing
 import signal
+import socket
 import sys
 import threading
 import time
@@ -491,3 +492,54 @@ def test_nor_is_the_signal_of_a_child_that_was_forked_this_moment(api: StandIn) 
             return await sdk.start_consuming(handle, signals=True, max_tasks=5)
 
     assert _run(work()) == 5
+
+
+def test_a_library_that_listens_to_signals_hears_them_and_one_counts_once(api: StandIn) -> None:
+    api.offer()
+    heard: list[int] = []
+
+    async def handle(_: Task) -> None:
+        def hear(number: int, frame: Any) -> None:
+            heard.append(number)
+            next_in_line(number, frame)
+
+        next_in_line: Any = signal.signal(signal.SIGTERM, hear)
+        reader, writer = socket.socketpair()
+        with reader, writer:
+            writer.setblocking(False)
+            before = signal.set_wakeup_fd(writer.fileno())
+            signal.raise_signal(signal.SIGTERM)
+            heard.extend(await asyncio.to_thread(reader.recv, 1))
+            assert signal.set_wakeup_fd(before) == writer.fileno()
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, signals=True)
+
+    _run(work())
+    assert heard == [signal.SIGTERM] * 2
+    assert len(api.asked("status")) == 1
+    assert api.asked("release") == []
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+@pytest.mark.parametrize(("wish", "status"), [(signal.SIG_IGN, 0), (signal.SIG_DFL, -2)])
+def test_a_forked_child_does_with_a_signal_what_the_handler_wished(
+    api: StandIn, wish: signal.Handlers, status: int
+) -> None:
+    api.offer()
+    child = multiprocessing.get_context("fork").Process(
+        target=signal.raise_signal, args=(signal.SIGINT,)
+    )
+
+    async def handle(_: Task) -> None:
+        signal.signal(signal.SIGINT, wish)
+        child.start()
+        child.join()
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(handle, signals=True, max_tasks=1)
+
+    _run(work())
+    assert child.exitcode == status

@@ -3,13 +3,15 @@
 The loop's own signal handlers need the loop. Python's need the main thread, which may be deep in a
 library, and is not woken by a signal that came just before it fell asleep or went to another
 thread. Only the wakeup descriptor is written to at once, so a thread reads that. Python's handlers
-tell as well, in case a library takes the descriptor away.
+tell as well, in case a library takes the descriptor away unseen.
+
+Handlers run in the main thread here, so they and their libraries may set both anew. All do that by
+two functions, also the loops, and those are wrapped meanwhile.
 """
 
 from __future__ import annotations
 
-import asyncio
-import functools
+import importlib
 import os
 import signal
 import socket
@@ -17,13 +19,15 @@ import threading
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from typing import Any
+from functools import cache, partial
+from types import ModuleType
 
-from devart.signals import SIGNALS, Tell, forward_signals
+from devart.signals import SIGNALS, SignalHandler, Tell, forward_signals, forwarder
 
 # Added to the number of a signal that Python's handler tells of; no signal has such a number.
 _BY_HANDLER = 128
-_SET_THE_DESCRIPTOR = ("add_signal_handler", "remove_signal_handler")
+# What those set who are done with a signal. Any other handler has the descriptor written to, too.
+_NOBODY_LISTENS = (signal.SIG_DFL, signal.SIG_IGN, signal.default_int_handler)
 
 # By process: one that is forked must neither tell its parent's listeners nor end their listening.
 _listeners: defaultdict[int, list[Tell]] = defaultdict(list)
@@ -57,58 +61,91 @@ def _signals_to(listeners: list[Tell]) -> Iterator[None]:
     def write(number: signal.Signals) -> None:
         writer.send(bytes([number + _BY_HANDLER]))
 
-    with writer, _Wakeup(writer) as wakeup, forward_signals(write):
+    with (
+        writer,
+        _Wakeup(writer) as wakeup,
+        forward_signals(write),
+        _wrapped(signal, "set_wakeup_fd", wakeup.set_for_others),
+        # Which `signal.signal` calls: uvloop and others have taken that one at their import.
+        _wrapped(importlib.import_module("_signal"), "signal", partial(_set_handler, write)),
+    ):
         threading.Thread(
             target=_tell_all, args=(reader, wakeup, listeners), name="devart-signals", daemon=True
         ).start()
         yield
 
 
+@contextmanager
+def _wrapped(module: ModuleType, name: str, wrapper: Callable[..., object]) -> Iterator[None]:
+    """Let calls of a function go to `wrapper`, with the function as its first argument.
+
+    Not those of a forked process, nor those of somebody who keeps it beyond the block.
+    """
+    function = getattr(module, name)
+    process_id: int | None = os.getpid()
+
+    def call(*given: object, **named: object) -> object:
+        if os.getpid() == process_id:
+            return wrapper(function, *given, **named)
+        return function(*given, **named)
+
+    setattr(module, name, call)
+    try:
+        yield
+    finally:
+        process_id = None
+        setattr(module, name, function)
+
+
+def _set_handler(
+    tell: Tell, set_handler: Callable[..., object], number: int, handler: SignalHandler
+) -> object:
+    """Do as `signal.signal`, but keep listening where nobody would."""
+    if number in SIGNALS and handler in _NOBODY_LISTENS:
+        handler = forwarder(tell, handler)
+    return set_handler(number, handler)
+
+
 class _Wakeup:
     """Keeps `writer` the wakeup descriptor for the length of a `with` block.
 
-    The loop sets the descriptor when it gains or loses a signal handler, and tells nobody. So those
-    two methods of the running loop are wrapped meanwhile.
+    To whoever sets another meanwhile, it seems that theirs is the one.
     """
 
     def __init__(self, writer: socket.socket) -> None:
         self._writer = writer
         self._displaced = -1
-        self._loop = asyncio.get_running_loop()
-        self._methods = {name: getattr(self._loop, name) for name in _SET_THE_DESCRIPTOR}
+        self._set = signal.set_wakeup_fd
 
     def __enter__(self) -> _Wakeup:
         _keep_forks_quiet()
         self._writer.setblocking(False)
         self._take()
-        for name, method in self._methods.items():
-            setattr(self._loop, name, functools.partial(self._call_and_take, method))
         return self
 
     def __exit__(self, *_: object) -> None:
-        for name, method in self._methods.items():
-            setattr(self._loop, name, method)
-        self._methods.clear()
-        self._take()  # to learn whether a library has set its own meanwhile
-        signal.set_wakeup_fd(self._displaced)
+        self._take()  # to learn whether a library has got past `set_for_others`
+        self._set(self._displaced)
+
+    def set_for_others(self, set_it: Callable[..., object], *given: object, **named: object) -> int:
+        """Do as `signal.set_wakeup_fd`, which checks the arguments and the thread."""
+        self._take()
+        before = self._displaced
+        set_it(*given, **named)
+        self._take()
+        return before
 
     def pass_on(self, number: int) -> None:
-        """Tell the loop of a signal, for which it may have a handler."""
-        with suppress(OSError):  # it has no descriptor, or that is full
+        """Tell of a signal whoever has set a descriptor, such as the loop."""
+        with suppress(OSError):  # nobody has, or it is full
             os.write(self._displaced, bytes([number]))
 
     def _take(self) -> None:
-        if (last := signal.set_wakeup_fd(self._writer.fileno())) != self._writer.fileno():
+        if (last := self._set(self._writer.fileno())) != self._writer.fileno():
             self._displaced = last
 
-    def _call_and_take(self, method: Callable[..., object], *given: object, **named: object) -> Any:
-        result = method(*given, **named)
-        if self._methods:  # somebody may keep the wrapper beyond the block
-            self._take()
-        return result
 
-
-@functools.cache
+@cache
 def _keep_forks_quiet() -> None:
     """Keep the signals of a forked child, such as a pool's, from passing for its parent's.
 
@@ -143,7 +180,7 @@ def _tell_all(reader: socket.socket, wakeup: _Wakeup, listeners: list[Tell]) -> 
 
 
 def _arrivals(reader: socket.socket, wakeup: _Wakeup) -> Iterator[tuple[int, signal.Signals]]:
-    """Yield SIGINT and SIGTERM with their way, and pass every signal on to the loop."""
+    """Yield SIGINT and SIGTERM with their way, and pass every signal on."""
     with reader:
         while written := reader.recv(1):
             by_handler, number = divmod(written[0], _BY_HANDLER)

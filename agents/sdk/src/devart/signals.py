@@ -19,6 +19,9 @@ _log = get_logger("devart.signals")
 Tell = Callable[[signal.Signals], object]
 """Called with a signal."""
 
+SignalHandler = Callable[[int, FrameType | None], object] | int
+"""What `signal.signal` takes."""
+
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 # How long threads may take to end by themselves.
 _GRACE_SECONDS = 2.0
@@ -41,23 +44,28 @@ def forward_signals(tell: Tell) -> Iterator[None]:
         _log.info("signals are not listened to outside of the main thread: stop() ends the work")
         yield
         return
+    before = {number: signal.getsignal(number) or signal.SIG_DFL for number in SIGNALS}
+    for number, handler in before.items():
+        signal.signal(number, forwarder(tell, handler))
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def forwarder(tell: Tell, usual: SignalHandler) -> SignalHandler:
+    """Return a handler that calls `tell`; in a forked process the signal goes to `usual`."""
     process_id = os.getpid()
 
     def forward(number: int, _: FrameType | None) -> None:
         if os.getpid() == process_id:
             tell(signal.Signals(number))
         else:
-            signal.signal(number, before[signal.Signals(number)] or signal.SIG_DFL)
+            signal.signal(number, usual)
             os.kill(os.getpid(), number)
 
-    before = {number: signal.getsignal(number) for number in SIGNALS}
-    for number in SIGNALS:
-        signal.signal(number, forward)
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler or signal.SIG_DFL)
+    return forward
 
 
 def end_with_main_thread(number: signal.Signals, held_up: Callable[[], bool]) -> None:
