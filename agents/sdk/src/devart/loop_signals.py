@@ -5,7 +5,7 @@ library, and is not woken by a signal that came just before it fell asleep or we
 thread. Only the wakeup descriptor is written to at once, so a thread reads that. Python's handlers
 tell as well, in case a library takes the descriptor away unseen.
 
-Handlers run in the main thread here, so they and their libraries may set both anew. All do that by
+Handlers run in the main thread here, so they and their libraries may set both again. All do that by
 two functions, also the loops, and those are wrapped meanwhile.
 """
 
