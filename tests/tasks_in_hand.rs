@@ -1,6 +1,9 @@
 //! Many sessions get an agent no more tasks than one does (task_limits.rs).
 
+use std::cell::Cell;
+
 use anyhow::Result;
+use devart_cli::cluster::ClusterOptions;
 use futures::future::try_join_all;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
@@ -11,12 +14,14 @@ use crate::support::{Database, cluster, run_sql};
 
 /// Each claim stands still at its first task while somebody has this lock.
 const GATE: &str = "
-    create function public.gate() returns trigger language plpgsql as $$
+    create function public.gate() returns trigger language plpgsql security definer as $$
         begin perform pg_advisory_xact_lock_shared(1); return new; end $$;
     create trigger gate before update on devart.tasks for each row execute function public.gate();
     select pg_advisory_lock(1)";
+const OPEN: &str = "select pg_advisory_unlock(1)";
 
-const AT_THE_GATE: &str = "from pg_stat_activity where wait_event = 'advisory'";
+const AT_THE_GATE: &str =
+    "from pg_stat_activity where wait_event = 'advisory' and datname = current_database()";
 
 /// A new agent that may have 80 tasks, of many more.
 async fn agent(url: &str) -> Result<Uuid> {
@@ -27,6 +32,12 @@ async fn agent(url: &str) -> Result<Uuid> {
          from devart.set_setting('max_tasks_in_hand', '80')",
     );
     Ok(register.fetch_one(&mut session).await?)
+}
+
+/// How many tasks a claim in a new session gets.
+async fn take(url: &str, agent: Uuid, batch: i32) -> Result<usize> {
+    let mut session = PgConnection::connect(url).await?;
+    Ok(claim_batch(&mut session, agent, batch).await?.len())
 }
 
 #[tokio::test]
@@ -52,23 +63,94 @@ async fn what_other_sessions_have_handed_out_counts_committed_or_not() -> Result
 
 #[tokio::test]
 async fn claims_of_the_same_moment_share_the_room_and_one_that_is_ended_leaves_it() -> Result<()> {
-    let preloaded = cluster::durable().await?;
-    let url = preloaded.url("devart");
-    let agent = agent(&url).await?;
-    let mut keeper = PgConnection::connect(&url).await?;
+    let (plain, preloaded) = (Database::create().await?, cluster::durable().await?);
+    for url in [plain.url(), preloaded.url("devart")] {
+        share_the_room(&url).await?;
+    }
+    Ok(())
+}
+
+async fn share_the_room(url: &str) -> Result<()> {
+    let agent = agent(url).await?;
+    let mut keeper = PgConnection::connect(url).await?;
     run_sql(&mut keeper, GATE.to_owned()).await?;
-    let take = async |batch| -> Result<usize> {
-        let mut session = PgConnection::connect(&url).await?;
-        Ok(claim_batch(&mut session, agent, batch).await?.len())
-    };
+    let take = |batch| take(url, agent, batch);
 
     let end = format!("select pg_terminate_backend(pid, 60000) {AT_THE_GATE}");
     let (ended, _) = tokio::join!(take(80), once_at_the_gate(&mut keeper, 1, end));
     assert!(ended.is_err());
-    let open = "select pg_advisory_unlock(1)".to_owned();
     let both = try_join_all([take(50), take(50)]);
-    let (taken, _) = tokio::join!(both, once_at_the_gate(&mut keeper, 2, open));
+    let (taken, _) = tokio::join!(both, once_at_the_gate(&mut keeper, 2, OPEN.to_owned()));
     assert_eq!(taken?.iter().sum::<usize>(), 80);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_claim_under_way_takes_nothing_of_the_room_of_another_agent() -> Result<()> {
+    let db = Database::create().await?;
+    let first = agent(&db.url()).await?;
+    // Their ids end alike, so they have one place in shared memory.
+    let second = Uuid::from_u128(first.as_u128() ^ (1 << 32));
+    let mut keeper = db.session().await?;
+    let register = format!("insert into devart.agents (id, name) values ('{second}', 'second')");
+    run_sql(&mut keeper, format!("{register}; {GATE}")).await?;
+
+    let url = db.url();
+    let both = try_join_all([first, second].map(|agent| take(&url, agent, 80)));
+    let (taken, _) = tokio::join!(both, once_at_the_gate(&mut keeper, 2, OPEN.to_owned()));
+    assert_eq!(taken?, [80, 80]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn heartbeats_hide_no_task_from_the_count() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = agent(&db.url()).await?;
+    assert_eq!(take(&db.url(), agent, 80).await?, 80);
+    let is_beating = Cell::new(true);
+    let beat = async {
+        for _ in 0..1_000 {
+            let heartbeat = sqlx::query("select devart.agent_heartbeat($1)").bind(agent);
+            heartbeat.execute(&db.owner).await?;
+        }
+        is_beating.set(false);
+        anyhow::Ok(())
+    };
+    let claim = async || {
+        let mut session = db.session().await?;
+        while is_beating.get() {
+            assert_eq!(claim_batch(&mut session, agent, 80).await?.len(), 0);
+        }
+        anyhow::Ok(())
+    };
+    tokio::try_join!(beat, claim(), claim(), claim())?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_limit_holds_on_a_server_whose_spare_memory_went_to_locks() -> Result<()> {
+    let plain = cluster::own(ClusterOptions {
+        preload: false,
+        ..ClusterOptions::for_tests()
+    })?;
+    let url = plain.url("devart");
+    let mut keeper = PgConnection::connect(&url).await?;
+    let use_up = "do $$ begin
+            perform pg_advisory_xact_lock(n) from generate_series(1, 1000000) n;
+            assert false;
+        exception when out_of_memory then end $$";
+    run_sql(&mut keeper, use_up.to_owned()).await?;
+    let agent = agent(&url).await?;
+    run_sql(&mut keeper, GATE.to_owned()).await?;
+    let take = |batch| take(&url, agent, batch);
+
+    let (first, beside) = tokio::join!(take(50), async {
+        once_at_the_gate(&mut keeper, 1, "set lock_timeout = '10s'".to_owned()).await;
+        let beside = claim_batch(&mut keeper, agent, 50).await?.len();
+        run_sql(&mut keeper, OPEN.to_owned()).await?;
+        anyhow::Ok(beside)
+    });
+    assert_eq!([first?, beside?, take(50).await?], [50, 0, 30]);
     Ok(())
 }
 

@@ -137,15 +137,17 @@ impl Index {
         self.scan_seeing(session, Sees::Itself, purpose, keys, work)
     }
 
-    /// The same for reading, also of what open transactions have written: a row that one of them
-    /// changes comes twice.
-    pub fn scan_uncommitted<R>(
+    /// The same for reading, also of what open transactions have written. `work` is given two scans,
+    /// and most rows come in both: the first misses a row whose change commits while it runs.
+    pub fn scan_uncommitted(
         &self,
         session: &Session,
         keys: usize,
-        work: impl FnOnce(&mut Scan) -> R,
-    ) -> R {
-        self.scan_seeing(session, Sees::Uncommitted, Purpose::Read, keys, work)
+        mut work: impl FnMut(&mut Scan),
+    ) {
+        for sees in [Sees::Uncommitted, Sees::Now] {
+            self.scan_seeing(session, sees, Purpose::Read, keys, &mut work);
+        }
     }
 
     fn scan_seeing<R>(

@@ -13,7 +13,7 @@ pub mod new_row;
 pub mod notify;
 mod partition;
 pub mod planner;
-mod private_lock;
+pub mod private_lock;
 pub mod raw_json;
 pub mod session_user;
 pub mod shared_memory;

@@ -10,7 +10,7 @@ const OURS: u16 = 0xDA;
 
 /// Takes the lock of this number until the transaction ends. False when somebody else has it and
 /// `patient` is false.
-fn take(number: i64, patient: bool) -> bool {
+pub fn take(number: i64, patient: bool) -> bool {
     let [high, low] = [(number >> 32) as u32, number as u32];
     let tag = pg_sys::LOCKTAG {
         locktag_field1: database::own(),

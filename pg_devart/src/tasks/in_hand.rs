@@ -7,7 +7,7 @@
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 
-use devart_core::allowance::{Allowance, Asked};
+use devart_core::allowance::Allowance;
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
@@ -16,6 +16,7 @@ use super::asked_for::{self, Asking};
 use crate::caller;
 use crate::pg::clock;
 use crate::pg::index::{Index, Key, Purpose};
+use crate::pg::private_lock;
 use crate::pg::spi::{self, Session};
 use crate::pg::transaction::{Ends, Watch};
 use crate::settings;
@@ -59,8 +60,9 @@ pub struct Room {
 pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
     let asking = asked_for::begin(agent_id, wanted);
     let room = match &asking {
-        Some(asking) => allowed(session, agent_id, wanted, asking.before),
-        None => left(session, agent_id),
+        Some(asking) => allowed(session, agent_id, wanted, asking),
+        None if is_alone(agent_id) => left(session, agent_id),
+        None => 0,
     };
     Room {
         tasks: wanted.min(room),
@@ -68,13 +70,21 @@ pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
     }
 }
 
+/// Whether no other transaction gets this agent tasks; none does then until this one ends.
+fn is_alone(agent_id: Uuid) -> bool {
+    let random_end = u128::from_be_bytes(*agent_id.as_bytes()) as i64;
+    private_lock::take(random_end, false)
+}
+
 /// By the last count, if that leaves enough; else by a new one.
-fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asked: Asked) -> usize {
+fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asking: &Asking) -> usize {
     let now_us = clock::now_us();
     let known = ALLOWANCES.with_borrow(|known| known.get(&agent_id).copied());
-    if known.is_some_and(|known| known.room(asked, now_us) >= wanted) {
+    if known.is_some_and(|known| known.room(asking.before, now_us) >= wanted) {
         return wanted;
     }
+    // Before the count, which finds the tasks of the claims that are through by then.
+    let asked = asking.before_alone();
     let counted = Allowance::of(left(session, agent_id), asked, now_us);
     remember(agent_id, counted);
     counted.room(asked, now_us)
@@ -113,14 +123,14 @@ pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
 
 /// How many tasks the agent has, or is getting in transactions that are open; at most `limit`.
 fn count(session: &Session, agent_id: Uuid, limit: usize) -> usize {
+    let mut tasks: HashSet<Uuid> = HashSet::new();
     IN_PROGRESS.scan_uncommitted(session, 1, |scan| {
         scan.seek(&[Key::equals(agent_id)]);
-        let mut tasks: HashSet<Uuid> = HashSet::new();
         while tasks.len() < limit
             && let Some(task) = scan.next()
         {
             tasks.insert(task.required(c"id"));
         }
-        tasks.len()
-    })
+    });
+    tasks.len()
 }
