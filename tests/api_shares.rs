@@ -88,7 +88,9 @@ async fn no_kind_of_search_takes_the_connections_of_claims_or_lasts_for_ever() -
         .post("/api/knowledge/search", query)
         .await?
         .expect(200);
-    viewer.get("/api/marketplace?q=x").await?.expect(200);
+    for search in ["/api/marketplace?q=x", "/api/marketplace?sort=use"] {
+        viewer.get(search).await?.expect(200);
+    }
     // What is only a list has another pool, and so fails here.
     viewer.get("/api/marketplace").await?.problem(500);
     Ok(())

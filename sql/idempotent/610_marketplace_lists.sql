@@ -89,33 +89,74 @@ begin
 end
 $$;
 
+-- The condition on an item i that it is the version to install, and what is looked for. Word by
+-- word, since an index of trigrams does not answer "like all".
+create or replace function devart_private.item_condition(
+    p_query text, p_tag text, p_type devart.item_type
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' and ',
+        'i.id = (select m.id from devart.marketplace m where m.name = i.name)',
+        'i.type = ' || quote_literal(p_type),
+        'i.tags @> array[' || quote_literal(lower(p_tag)) || ']',
+        (select string_agg(distinct format(
+            'devart_private.words_of_item(i.name, i.description, i.tags) like %L',
+            devart_private.like_pattern(w)), ' and ')
+         from regexp_split_to_table(lower(p_query), '[[:space:]]+') w where w <> ''))
+$$;
+
+-- What comes before the name in the place of an item that was used so often.
+create or replace function devart_private.rank_of_uses(p_uses numeric)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select lpad((1e15 - p_uses)::bigint::text, 16, '0') || ' '
+$$;
+
+drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
+
 -- What the caller finds in the marketplace. query: words that are all in name, description or tags,
 -- whatever their case. place: what a list is ordered by, the name or (by_use) how often it was used
--- in the last 30 days.
+-- in the last 30 days. At most max_rows (1 to 1000; null: all), of those after a place. With its
+-- owner's rights, since behind a policy "like" uses no index.
+-- Errors: 22023 max_rows out of range.
 create or replace function devart.search_marketplace(
     query text default null, tag text default null, type devart.item_type default null,
-    by_use boolean default false
+    by_use boolean default false, after text default null, max_rows int default null
 )
-returns table (item_id uuid, place text) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+returns table (item_id uuid, place text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_after text := coalesce(search_marketplace.after, '');
+    v_unused text := case when by_use then devart_private.rank_of_uses(0) else '' end;
+    v_installed text[] := '{}';
 begin
+    perform devart_private.check_max_rows(coalesce(max_rows, 1));
     -- Nobody looks for so much, and each item would be compared with all of it.
-    if greatest(char_length(search_marketplace.query), char_length(search_marketplace.tag)) > 2000
-    then
+    if greatest(char_length(query), char_length(tag)) > 2000 or not devart_private.sees_all() then
         return;
     end if;
-    return query
-    select m.id, case when search_marketplace.by_use
-        then lpad((1e15 - (devart.item_figures(m.name) ->> 'uses')::numeric)::bigint::text, 16, '0')
-            || ' ' || m.name
-        else m.name end
-    from devart.marketplace m
-    where m.type = coalesce(search_marketplace.type, m.type)
-      and (search_marketplace.tag is null or lower(search_marketplace.tag) = any (m.tags))
-      and not exists (
-          select from regexp_split_to_table(lower(search_marketplace.query), '\s+') w
-          where strpos(lower(concat_ws(
-              ' ', m.name, m.description, array_to_string(m.tags, ' '))), w) = 0);
+    -- Only what is installed has uses to count; the rest comes by name.
+    if by_use then
+        v_installed := array(
+            select distinct i.name from devart.marketplace_items i where i.id = any (array(
+                select w.item_id from devart.workflows w where w.item_id is not null
+                union
+                select a.item_id from devart.agents a where a.item_id is not null)));
+    end if;
+    return query execute format($sql$
+        select * from (
+            (select i.id, devart_private.rank_of_uses(
+                    (devart.item_figures(i.name) ->> 'uses')::numeric) || i.name as place
+             from devart.marketplace_items i where i.name = any ($1) and %1$s offset 0)
+            union all
+            (select i.id, $2 || i.name from devart.marketplace_items i
+             where i.name <> all ($1) and i.name > $3 and %1$s order by i.name limit $5)
+        ) f where f.place > $4 order by f.place limit $5 $sql$,
+        devart_private.item_condition(query, tag, search_marketplace.type))
+    using v_installed, v_unused,
+        case when v_after ^@ v_unused then substr(v_after, length(v_unused) + 1) else '' end,
+        v_after, max_rows;
 end
 $$;
 

@@ -143,7 +143,7 @@ grant execute on function
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),
     devart.set_item_status(text, text, devart.item_status, text),
     devart.install_item(text, text, text, jsonb), devart.item_figures(text, text),
-    devart.search_marketplace(text, text, devart.item_type, boolean),
+    devart.search_marketplace(text, text, devart.item_type, boolean, text, int),
     devart.agent_card(text, text, text),
     devart.usage_by(text[], date, date), devart.costs_by_kind(date, date), devart.task_costs(uuid),
     devart.flag_costly_tasks(), devart.unflag_task(uuid, text),

@@ -21,6 +21,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.install_item('acme/flow')"),
     ("authenticated", "select devart.install_item('acme/agent', '1.0.0', 'installed')"),
     ("authenticated", "select devart.item_figures('acme/flow')"),
+    ("authenticated", "select devart.search_marketplace('acme', by_use => true)"),
     ("authenticated", "select devart.set_item_status('acme/flow', '1.0.0', 'yanked', 'why')"),
     ("authenticated", "select devart.set_setting('marketplace_approval', 'true')"),
     ("authenticated", "select devart.publish_item('acme/agent', '1.1.0', 'AGENT',

@@ -115,6 +115,17 @@ async fn what_is_used_most_comes_first_when_asked_so() -> Result<()> {
     .fetch_all(&db.owner)
     .await?;
     assert_eq!(names, ["acme/b", "acme/a", "acme/c"]);
+    // Page by page, and with one that is installed and was never used.
+    install(&db.owner, "acme/c", None).await?;
+    let mut after: Option<String> = None;
+    for name in names.into_iter().map(Some).chain([None]) {
+        let page = "select place from devart.search_marketplace(
+            by_use => true, after => $1, max_rows => 1)";
+        let page = sqlx::query_scalar(page).bind(after);
+        after = page.fetch_optional(&db.owner).await?;
+        let found = after.as_deref().and_then(|place| place.split(' ').nth(1));
+        assert_eq!(found, name.as_deref());
+    }
     Ok(())
 }
 

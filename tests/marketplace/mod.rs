@@ -6,6 +6,7 @@ mod figures;
 mod http;
 mod installing;
 mod publishing;
+mod searching;
 
 use anyhow::Result;
 use serde_json::{Value, json};

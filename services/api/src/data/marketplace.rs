@@ -27,7 +27,7 @@ macro_rules! item_columns {
 const SEARCH: &str = concat!(
     "select ",
     item_columns!("devart.item_figures(name)"),
-    ", place from devart.marketplace join devart.search_marketplace("
+    ", place from devart.marketplace_items join devart.search_marketplace("
 );
 const VERSIONS: &str = concat!(
     "select ",
@@ -93,7 +93,11 @@ pub async fn search(
         .push_bind(filter.r#type.map(ItemType::as_str))
         .push("::text::devart.item_type, ")
         .push_bind(filter.sort == Some(ItemOrder::Use))
-        .push(") on item_id = id where true");
+        .push(", ")
+        .push_bind(filter.cursor.clone())
+        .push(", ")
+        .push_bind(limit.rows())
+        .push("::int) on item_id = id where true");
     page(db, query, filter.cursor, limit).await
 }
 

@@ -18,8 +18,8 @@ use crate::http::reply::Reply;
 use crate::http::url::{ItemName, ItemVersion, UrlQuery};
 use crate::model::label::Label;
 use crate::model::marketplace::{
-    CardQuery, Installation, Installed, Item, ItemFilter, NewItem, NewItemStatus, VersionFilter,
-    WholeItem, Yank,
+    CardQuery, Installation, Installed, Item, ItemFilter, ItemOrder, NewItem, NewItemStatus,
+    VersionFilter, WholeItem, Yank,
 };
 use crate::openapi::Problems;
 use crate::state::AppState;
@@ -48,12 +48,14 @@ async fn search(
     UrlQuery(filter): UrlQuery<ItemFilter>,
 ) -> ApiResult<Json<Page<Found>>> {
     let limit = Limit::new(filter.limit)?;
-    let (_turn, mut db) = match filter.q {
-        Some(_) => session
+    // An order by use counts the uses of every item.
+    let is_search = filter.q.is_some() || filter.sort == Some(ItemOrder::Use);
+    let (_turn, mut db) = match is_search {
+        true => session
             .begin_search(&state)
             .await
             .map(|(turn, db)| (Some(turn), db))?,
-        None => (None, session.begin().await?),
+        false => (None, session.begin().await?),
     };
     let page = data::marketplace::search(&mut db, filter, limit).await?;
     Ok(Json(page))

@@ -262,7 +262,7 @@ async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
         "select m.name, m.version, lower(m.type::text) as kind, m.status::text as status,
                 m.status_reason, m.description, devart.item_figures(m.name) as figures
          from devart.search_marketplace($1, $2, upper($3)::devart.item_type, $4) s
-         join devart.marketplace m on m.id = s.item_id
+         join devart.marketplace_items m on m.id = s.item_id
          order by s.place",
     )
     .bind(it.words.join(" "))
