@@ -32,6 +32,7 @@ async fn grafanas_reader_can_hold_no_lock_that_anything_waits_for() -> Result<()
         .await?;
     create(&db.owner, json!({"title": "t"})).await?;
     db.agent(&[]).await?;
+    db.open_advisory_locks().await?;
     let mut reader = PgConnection::connect(&db.grafana_url()).await?;
     let names = "select pg_advisory_lock(hashtext(n)) from unnest(array['devart maintain', 'devart substitutes']) n";
     sqlx::query(names).execute(&mut reader).await?;
@@ -73,6 +74,23 @@ async fn grafanas_reader_can_hold_no_lock_that_anything_waits_for() -> Result<()
     .fetch_one(&db.owner)
     .await?;
     assert_eq!(second, 1);
+    Ok(())
+}
+
+#[tokio::test]
+async fn grafanas_reader_cannot_fill_the_table_of_locks_from_any_database() -> Result<()> {
+    let db = Database::create().await?;
+    let mut reader = PgConnection::connect(&db.grafana_url()).await?;
+    let takes: Vec<String> = sqlx::query_scalar(
+        "select p.oid::regprocedure::text from pg_proc p
+         where p.proname ~ 'advisory(_xact)?_lock' and has_function_privilege(p.oid, 'execute')
+         union all
+         select d.datname from pg_database d
+         where d.datname in ('postgres', 'template1') and has_database_privilege(d.oid, 'connect')",
+    )
+    .fetch_all(&mut reader)
+    .await?;
+    assert_eq!(takes, [""; 0]);
     Ok(())
 }
 

@@ -155,6 +155,7 @@ async fn nobody_loses_a_deadlock_with_migrate() -> Result<()> {
 #[tokio::test]
 async fn no_role_of_less_trust_can_hold_up_migrate() -> Result<()> {
     let db = Database::create().await?;
+    db.open_advisory_locks().await?;
     let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
     let key: i64 = 0x6465_7661_7274;
     sqlx::query("select pg_advisory_lock($1)")

@@ -32,7 +32,7 @@ enum Death {
 
 /// Whoever stores a vector waits for this lock.
 const SLOW_STORE: &str = "
-    create function public.wait() returns trigger language plpgsql as $$
+    create function public.wait() returns trigger language plpgsql security definer as $$
     begin
         perform pg_advisory_xact_lock(18);
         return new;

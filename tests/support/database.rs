@@ -148,6 +148,14 @@ impl Database {
         Ok(session)
     }
 
+    /// Lets everybody take SQL's advisory locks, as in a database that devart has not made.
+    pub async fn open_advisory_locks(&self) -> sqlx::Result<()> {
+        let open = "grant execute on function
+            pg_advisory_lock(bigint), pg_try_advisory_lock(bigint), pg_try_advisory_lock(int, int)
+            to public";
+        sqlx::raw_sql(open).execute(&self.owner).await.map(drop)
+    }
+
     /// A session that logged in as the API does and acts for `caller` until it ends.
     pub async fn session_as(&self, caller: Caller) -> sqlx::Result<PgConnection> {
         let mut connection = PgConnection::connect(&self.authenticator_url()).await?;

@@ -194,7 +194,8 @@ impl Cluster {
     }
 
     /// Makes a database unless it is there, in which nobody but its owner may fill the disk past
-    /// every table: with temporary ones or large objects. The server must be running.
+    /// every table (with temporary ones or large objects) or the table of locks (with advisory ones).
+    /// The server must be running.
     pub fn create_database(&self, name: &str) -> Result<()> {
         let exists = self.psql(
             "postgres",
