@@ -62,6 +62,54 @@ async fn a_person_who_may_do_less_now_gets_no_answer_from_before() -> Result<()>
 }
 
 #[tokio::test]
+async fn nor_does_a_script_whose_issuer_may_do_less() -> Result<()> {
+    let db = Database::create().await?;
+    let issuer = db.person("supervisor").await?;
+    let api = Api::start(&db).await?;
+    let client = api.account(&db.account_of(issuer, "supervisor", &["tasks"]).await?);
+    let ask = async || keyed(&client, "/api/tasks", json!({"title": "t"})).await;
+    let first = ask().await?.expect(201);
+    assert_eq!(ask().await?.expect(201), first);
+    for role in [Some("viewer"), None] {
+        set_role(&db, issuer, role).await?;
+        assert_eq!(ask().await?.problem(403), "forbidden", "{role:?}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let agent = db.agent(&[]).await?;
+    let id = service(&db.owner, "model", "100").await?;
+    let (work, people) = (api.agent(&agent), api.client(db.person("admin").await?));
+    create(&db.owner, json!({"title": "t"})).await?;
+    let task = claim(&db.owner, agent.id).await?.expect("the task");
+    let (task_id, lease) = (task.task_id, task.lease_token);
+    let call = json!({"service_id": id, "estimate_usd": 1, "task_id": task_id});
+    let step = json!({"lease_token": lease, "effect": "once"});
+    let begun = [
+        ("/api/tasks/dispatch".to_owned(), call),
+        (format!("/api/tasks/{task_id}/steps/mail/begin"), step),
+    ];
+    for (path, body) in &begun {
+        keyed_as(&work, path, path, body).await?.expect(200);
+    }
+    // At last the same agent has the task again.
+    for change in ["cancel", "retry"] {
+        let path = format!("/api/tasks/{task_id}/{change}");
+        people.post(&path, json!({})).await?.expect(200);
+        claim(&db.owner, agent.id).await?;
+        for (path, body) in &begun {
+            let again = keyed_as(&work, path, path, body).await?;
+            assert_eq!(again.problem(409), "lease_lost", "{path} after {change}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_agent_that_may_not_act_gets_no_answer_from_before() -> Result<()> {
     let db = Database::create().await?;
     let (agent, id) = (

@@ -1,12 +1,15 @@
 -- Idempotency-Key: the first request's answer is kept for a day and given again.
 -- Both functions run in the transaction of the change, so key, change and answer commit together.
 
--- What the principal may do, when it is a person's: user:<uuid>; null for agents.
+-- What the principal may do, when it is a person's (user:<uuid>) or a script's (service:<uuid>,
+-- whose key the request's claims name); null for agents.
 create or replace function devart_private.role_of_principal(p_principal text)
 returns devart.app_role language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.role from devart.user_roles r
-    where r.user_id = case when p_principal ^@ 'user:' then substr(p_principal, 6)::uuid end
+    select coalesce(
+        (select r.role from devart.user_roles r
+         where r.user_id = substring(p_principal from '^user:(.*)')::uuid),
+        devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
 -- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
@@ -19,11 +22,20 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
+-- The lease that a task is worked on under, sealed; null when nobody has it.
+create or replace function devart_private.lease_of(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.lease_token from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
+$$;
+
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
--- something begin (a call, a step that is for once) is given only while that may begin.
+-- something begin (a call, a step that is for once) is given only while that may begin, and to an
+-- agent only while it has the lease that it was for.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
--- when it asked, 55000 with the code stopped or paused: people stopped what began.
+-- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease is
+-- lost.
 create or replace function devart_private.begin_idempotent(
     principal text, key text, request_hash bytea
 )
@@ -46,6 +58,13 @@ begin
     end if;
     if not devart_private.may_still_ask(begin_idempotent.principal, v_kept.app_role) then
         raise exception 'only who may ask gets the answer' using errcode = '42501';
+    end if;
+    if v_kept.app_role is null and exists (
+        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, lease uuid)
+        where w.lease is not null and w.lease is distinct from devart_private.lease_of(w.task_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'lease_token', 'is not the current lease of the task', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,
@@ -72,7 +91,9 @@ begin
     update devart_private.idempotency i
     set status = finish_idempotent.status, body = finish_idempotent.body,
         begun = case when finish_idempotent.status < 300 then (
-            select jsonb_agg(distinct to_jsonb(w)) from devart_private.begun_work() w) end
+            select jsonb_agg(distinct to_jsonb(w)
+                || jsonb_build_object('lease', devart_private.lease_of(w.task_id)))
+            from devart_private.begun_work() w) end
     where i.principal = finish_idempotent.principal and i.key = finish_idempotent.key;
 end
 $$;

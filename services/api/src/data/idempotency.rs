@@ -9,6 +9,9 @@ use sqlx::types::Json;
 
 use crate::error::{ApiError, ApiResult};
 
+const BEGIN: &str = "
+    select devart_private.begin_idempotent($1, $2, $3)
+    from set_config('request.jwt.claims', $4, true)";
 const MAY_ASK: &str = "
     select coalesce(devart.my_user_id(), devart.my_account_id(), devart.my_agent_id(),
                     devart.my_task_id()) is not null";
@@ -25,22 +28,23 @@ struct Kept {
 /// is still under way is waited for.
 ///
 /// # Errors
-/// 409 when the key was used for another request, 402 when the answer let something begin that people
-/// have stopped since.
+/// 409 when the key was used for another request or the answer's lease is lost, 402 when the answer
+/// let something begin that people have stopped since.
 pub async fn begin(
     db: &mut PgConnection,
+    caller: &Caller,
     principal: &str,
     key: &str,
     request_hash: &[u8; 32],
 ) -> ApiResult<Option<(StatusCode, Value)>> {
-    let kept: Option<Json<Kept>> =
-        sqlx::query_scalar("select devart_private.begin_idempotent($1, $2, $3)")
-            .bind(principal)
-            .bind(key)
-            .bind(&request_hash[..])
-            .fetch_one(db)
-            .await
-            .map_err(explain)?;
+    let kept: Option<Json<Kept>> = sqlx::query_scalar(BEGIN)
+        .bind(principal)
+        .bind(key)
+        .bind(&request_hash[..])
+        .bind(caller.claims())
+        .fetch_one(db)
+        .await
+        .map_err(explain)?;
     kept.map(|Json(kept)| {
         let status = StatusCode::from_u16(kept.status).map_err(|_| ApiError::internal())?;
         Ok((status, kept.body))

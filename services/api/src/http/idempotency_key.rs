@@ -59,12 +59,19 @@ impl IdempotencyKey {
     /// Reserves the key, or finds the answer that was given under it.
     ///
     /// # Errors
-    /// 409 when the key was used for another request, 403 when the answer is for somebody who may do
-    /// more than the caller may now, 402 when it let something begin that people have stopped since.
+    /// 409 when the key was used for another request or the answer's lease is lost, 403 when the
+    /// answer is for somebody who may do more than the caller may now, 402 when it let something
+    /// begin that people have stopped since.
     pub async fn reserve(self, session: &Session) -> ApiResult<Reservation> {
         let mut transaction = db::begin(&session.pool).await?;
         let principal = session.identity.principal();
-        let kept = idempotency::begin(&mut transaction, &principal, &self.key, &self.request_hash);
+        let kept = idempotency::begin(
+            &mut transaction,
+            &session.caller,
+            &principal,
+            &self.key,
+            &self.request_hash,
+        );
         if let Some((status, body)) = kept.await? {
             idempotency::require_may_ask(&mut transaction, &session.caller).await?;
             // What may begin is asked again at the commit: a stop may have come meanwhile.
