@@ -10,7 +10,8 @@ use crate::support::api::Api;
 use crate::support::budget::service;
 use crate::support::http::{Answer, Http, send};
 use crate::support::queue::{create, start};
-use crate::support::{Database, refusal, sqlstate};
+use crate::support::wait::eventually;
+use crate::support::{Database, refusal, run_sql, sqlstate};
 
 async fn create_all(session: &mut PgConnection, tasks: Value) -> sqlx::Result<Vec<Uuid>> {
     sqlx::query_scalar("select devart.create_tasks($1)")
@@ -98,6 +99,57 @@ async fn a_batch_with_known_keys_gives_for_each_what_create_task_would() -> Resu
     )
     .await;
     assert_eq!(sqlstate(&other), "23505");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_batch_leaves_out_nothing_in_silence() -> Result<()> {
+    let db = Database::create().await?;
+    let mut session = db.session().await?;
+    let open = create(&mut session, json!({"title": "open"})).await?;
+    for (member, value, outcome) in [
+        ("needs_approval", json!("true"), "22023"),
+        ("needs_approval", json!(1), "22023"),
+        ("needsApproval", json!(true), "22023"),
+        ("status", json!("AWAITING_APPROVAL"), "22023"),
+        ("depends_on", json!(open), "22023"),
+        ("depends_on", json!([null, open]), "22023"),
+        ("needs_approval", json!(false), "ok"),
+        ("needs_approval", Value::Null, "ok"),
+        ("depends_on", json!([]), "ok"),
+        ("depends_on", Value::Null, "ok"),
+    ] {
+        let batch = json!([{"title": "plain"}, {"title": "t", member: value}]);
+        let made = create_all(&mut session, batch).await;
+        assert_eq!(sqlstate(&made), outcome, "{member}: {value}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn batches_with_the_same_keys_in_opposite_orders_both_get_the_tasks() -> Result<()> {
+    let db = Database::create().await?;
+    // Each has made its first task before either goes on.
+    let gate = "
+        create function public.gate() returns trigger language plpgsql as $$
+            begin perform pg_advisory_xact_lock_shared(1); return null; end $$;
+        create trigger gate after insert on devart.tasks execute function public.gate();
+        select pg_advisory_lock(1)";
+    let mut keeper = db.session().await?;
+    run_sql(&mut keeper, gate.to_owned()).await?;
+    let make = async |keys: [&str; 3]| {
+        let batch = keys.map(|key| json!({"title": "t", "idempotency_key": key}));
+        create_all(&mut db.session().await?, json!(batch)).await
+    };
+    let open = async {
+        let both_wait = async || (db.waiting_sessions().await.ok()? == 2).then_some(());
+        eventually("both are at the gate", both_wait).await;
+        run_sql(&mut keeper, "select pg_advisory_unlock(1)".to_owned()).await
+    };
+    let (forth, mut back, ()) =
+        tokio::try_join!(make(["a", "b", "c"]), make(["c", "b", "a"]), open)?;
+    back.reverse();
+    assert_eq!(forth, back);
     Ok(())
 }
 

@@ -159,12 +159,20 @@ $$;
 -- Creates many tasks in one statement; each element has the arguments of create_task but
 -- depends_on and needs_approval. Returns their ids in the order given; for an idempotency_key that
 -- is known already, also from the same batch, that of the task that it made.
--- Errors: as create_task; 22023 when tasks is not an array of objects, or one names these two.
+-- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_members constant text[] := array[
+        'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
+        'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
+        'traceparent', 'timeout_seconds'];
     v_problem text;
+    v_task record;
+    v_ids uuid[];
+    v_place int := 1;
+    v_tries_left int := 5;
 begin
     if jsonb_typeof(create_tasks.tasks) is distinct from 'array'
        or jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (@.type() != "object")') then
@@ -172,11 +180,17 @@ begin
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- Left out in silence, it would run before anybody has approved it.
-    if jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (
-        @.needs_approval != null && @.needs_approval != false || @.depends_on[0] != null)',
-        silent => true)
-    then
-        raise exception 'tasks must not have needs_approval or depends_on: create_task has them'
+    select m.key into v_problem
+    from jsonb_array_elements(create_tasks.tasks) t cross join lateral jsonb_each(t - v_members) m
+    where t - v_members <> '{}' and (m.key, m.value) not in (
+        ('needs_approval', 'null'), ('needs_approval', 'false'),
+        ('depends_on', 'null'), ('depends_on', '[]'))
+    limit 1;
+    if found then
+        raise exception 'tasks must not have %', case
+            when v_problem in ('needs_approval', 'depends_on')
+                then 'needs_approval or depends_on: create_task has them'
+            else to_json(left(v_problem, 100))::text end
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- What goes into a column is written out before its type is asked, and some kilobytes of
@@ -194,24 +208,36 @@ begin
     if jsonb_path_exists(
         create_tasks.tasks, 'strict $[*] ? (@.idempotency_key != null)', silent => true)
     then
-        return query
-        select c.id
-        from rows from (jsonb_to_recordset(create_tasks.tasks) as (
-            title text, description text, priority devart.task_priority, payload jsonb,
-            parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
-            max_retries int, estimated_cost_usd numeric, idempotency_key text, traceparent text,
-            timeout_seconds int
-        )) with ordinality as n (
-            title, description, priority, payload, parent_task_id, service_id,
-            required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, place
-        )
-        cross join lateral devart.create_task(
-            n.title, n.description, n.priority, n.payload, n.parent_task_id, n.service_id,
-            n.required_capabilities, n.run_at, n.max_retries, n.estimated_cost_usd,
-            idempotency_key => n.idempotency_key, traceparent => n.traceparent,
-            timeout_seconds => n.timeout_seconds) c
-        order by n.place;
+        loop
+            begin
+                for v_task in
+                    select * from rows from (jsonb_to_recordset(create_tasks.tasks) as (
+                        title text, description text, priority devart.task_priority, payload jsonb,
+                        parent_task_id uuid, service_id uuid, required_capabilities text[],
+                        run_at timestamptz, max_retries int, estimated_cost_usd numeric,
+                        idempotency_key text, traceparent text, timeout_seconds int
+                    )) with ordinality r order by r.ordinality <> v_place, r.ordinality
+                loop
+                    v_place := v_task.ordinality;
+                    v_ids[v_place] := (select c.id from devart.create_task(
+                        v_task.title, v_task.description, v_task.priority, v_task.payload,
+                        v_task.parent_task_id, v_task.service_id, v_task.required_capabilities,
+                        v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
+                        idempotency_key => v_task.idempotency_key,
+                        traceparent => v_task.traceparent,
+                        timeout_seconds => v_task.timeout_seconds) c);
+                end loop;
+                exit;
+            -- Another batch has the same keys in another order. This one gives way and begins
+            -- with the key that it waited for, so as to wait for the other with nothing in hand.
+            exception when deadlock_detected then
+                v_tries_left := v_tries_left - 1;
+                if v_tries_left = 0 then
+                    raise;
+                end if;
+            end;
+        end loop;
+        return query select unnest(v_ids);
         return;
     end if;
     return query
