@@ -5,6 +5,7 @@ use serde_json::json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
+use crate::support::looks::looks;
 use crate::support::queue::{
     Claim, claim_batch, complete, create, create_many, fail, start, status,
 };
@@ -282,6 +283,34 @@ async fn who_links_tasks_to_a_chain_does_not_walk_it_for_each() -> Result<()> {
         .fetch_one(&mut session)
         .await?;
         assert!(work < 500 * 10, "{level}: {work}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn nor_when_something_depends_on_each_of_them_and_a_long_circle_is_found() -> Result<()> {
+    for order in ["asc", "desc"] {
+        let db = Database::create().await?;
+        create_many(&db.owner, 500).await?;
+        let chain: Vec<Uuid> = sqlx::query_scalar("select id from devart.tasks order by id")
+            .fetch_all(&db.owner)
+            .await?;
+        let last = create(&db.owner, json!({"title": "last", "depends_on": chain})).await?;
+        let mut session = db.session().await?;
+        let link = format!(
+            "insert into devart.task_dependencies (task_id, depends_on)
+             select * from (select id, lag(id) over (order by id) from devart.tasks) l
+             where l.lag is not null and l.id <> '{last}' order by l.id {order}"
+        );
+        let indexes = ["task_dependencies_pkey", "task_dependencies_depends_on_idx"];
+        let work = looks(&mut session, &indexes, &link).await?;
+        assert!(work < 500 * 50, "{order}: {work}");
+
+        run_sql(&mut session, link).await?;
+        let circle = sqlx::query("insert into devart.task_dependencies values ($1, $2)")
+            .bind(chain.first())
+            .bind(chain.last());
+        assert_eq!(sqlstate(&circle.execute(&mut session).await), "22023");
     }
     Ok(())
 }

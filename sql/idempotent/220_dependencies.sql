@@ -60,6 +60,44 @@ begin
 end
 $$;
 
+-- Whether p_later is p_earlier or depends on it, directly or not. Walked from both ends by turns,
+-- each time further, until one end has nothing left: so it costs what the shorter side does.
+create or replace function devart_private.comes_after(p_later uuid, p_earlier uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_most bigint := 4;
+    v_seen uuid[];
+begin
+    loop
+        v_seen := array(
+            with recursive upstream (id) as (
+                select p_later
+                union
+                -- (offset: for each by itself, whatever the statistics say.)
+                select d.depends_on from upstream u cross join lateral (
+                    select d.depends_on from devart.task_dependencies d
+                    where d.task_id = u.id offset 0) d
+            ) select u.id from upstream u limit v_most);
+        if p_earlier = any (v_seen) or cardinality(v_seen) < v_most then
+            return p_earlier = any (v_seen);
+        end if;
+        v_seen := array(
+            with recursive downstream (id) as (
+                select p_earlier
+                union
+                select d from downstream w cross join lateral devart_private.dependents(w.id) d
+            ) select w.id from downstream w limit v_most);
+        if p_later = any (v_seen) or cardinality(v_seen) < v_most then
+            return p_later = any (v_seen);
+        end if;
+        v_most := v_most * 4;
+    end loop;
+end
+$$;
+
 -- Refuses a dependency that closes a circle. A task on which nothing depends closes none: so making
 -- a chain costs each task the same. The caller has the task locked, so that nothing begins to
 -- depend on it. The others come here one by one: opposite halves of a circle, made at once, would
@@ -85,18 +123,7 @@ begin
     if not v_may_close then
         return;
     end if;
-    if exists (
-        with recursive upstream (task_id) as (
-            select p_depends_on
-            union
-            select d.depends_on
-            -- (offset: for each by itself, whatever the statistics say.)
-            from upstream u cross join lateral (
-                select d.depends_on from devart.task_dependencies d
-                where d.task_id = u.task_id offset 0) d
-        )
-        select from upstream u where u.task_id = p_task_id
-    ) then
+    if devart_private.comes_after(p_depends_on, p_task_id) then
         perform devart_private.refuse_argument('depends_on', 'must not form a cycle');
     end if;
 end
