@@ -293,6 +293,18 @@ begin
 end
 $$;
 
+-- Raises the limit of a service or a budget for this window; a negative amount takes that back.
+create or replace function devart_private.raise_limit(p_id uuid, p_usd numeric)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.service_registry s
+    set budget_usd = s.budget_usd + p_usd, raised_usd = s.raised_usd + p_usd where s.id = p_id;
+    update devart.budgets b
+    set budget_usd = b.budget_usd + p_usd, raised_usd = b.raised_usd + p_usd where b.id = p_id;
+end
+$$;
+
 -- What people raised a limit by for single tasks was for the window that is over.
 create or replace function devart_private.end_raise(p_id uuid)
 returns void language plpgsql

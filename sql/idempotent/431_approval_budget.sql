@@ -56,20 +56,26 @@ $$;
 create or replace function devart_private.raise_budgets_for(p_wait devart_private.budget_waits)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_raise record;
 begin
-    update devart.budgets b
-    set budget_usd = b.spent_usd + b.held_usd + p_wait.needed_usd,
-        raised_usd = b.raised_usd + b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd
-    where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
-      and b.hard_limit and b.spent_usd + b.held_usd + p_wait.needed_usd > b.budget_usd;
-    update devart.service_registry s
-    -- A suspension ends only with room for more than nothing.
-    set budget_usd = s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001),
-        raised_usd = s.raised_usd + s.spent_usd + s.held_usd
-            + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
-    where s.id = p_wait.service_id
-      and s.hard_limit
-      and s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) > s.budget_usd;
+    for v_raise in
+        select b.id, b.window_id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        from devart.budgets b
+        where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
+          and b.hard_limit
+        union all
+        -- A suspension ends only with room for more than nothing.
+        select s.id, s.window_id,
+            s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
+    loop
+        if v_raise.usd > 0 then
+            perform devart_private.raise_limit(v_raise.id, v_raise.usd);
+            insert into devart_private.granted_raises (task_id, limit_id, window_id, raised_usd)
+            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd);
+        end if;
+    end loop;
 end
 $$;
 

@@ -1,0 +1,14 @@
+-- What limits were raised by for a task (431_approval_budget.sql), until that is void.
+
+set local role devart_owner;
+
+create table devart_private.granted_raises (
+    id bigint generated always as identity constraint granted_raises_pkey primary key,
+    task_id uuid not null,
+    -- A service or a budgets row, and the window in which it was raised.
+    limit_id uuid not null,
+    window_id uuid not null,
+    raised_usd devart.window_usd not null
+);
+create index granted_raises_task_idx on devart_private.granted_raises (task_id);
+alter table devart_private.granted_raises enable row level security;
