@@ -57,7 +57,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.find_agents devart.find_approvals devart.find_budgets devart.find_charges
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
-         devart.preview_starts devart.run_cost
+         devart.preview_starts devart.run_cost devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
          devart.webhook_deliveries",
         "gives only what the caller may see, by an index that policies would keep it from",
@@ -195,6 +195,13 @@ const LINTS: &[(&str, &str)] = &[
          where p.prosecdef and p.pronamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)
            and (p.proowner <> 'devart_owner'::regrole
                 or not coalesce(array_to_string(p.proconfig, ' ') like '%search_path=%', false))",
+    ),
+    (
+        "a backslash in a text means the same whatever the caller has set",
+        r"select p.oid::regprocedure::text from pg_proc p
+         where p.pronamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)
+           and regexp_replace(p.prosrc, $$\m[eE]'[^']*'$$, '', 'g') ~ '\\'
+           and not coalesce('standard_conforming_strings=on' = any (p.proconfig), false)",
     ),
     (
         "limits on columns that tasks and charges change are domains: constraints are parsed again",

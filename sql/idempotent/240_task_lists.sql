@@ -16,7 +16,7 @@ $$;
 -- A LIKE pattern for texts that contain these words, whatever characters they have.
 create or replace function devart_private.like_pattern(p_words text)
 returns text language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '%' || regexp_replace(p_words, '([\\%_])', '\\\1', 'g') || '%'
 $$;
 

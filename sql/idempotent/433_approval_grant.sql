@@ -8,7 +8,7 @@
 -- anything.
 create or replace function devart_private.pattern_as_regexp(p_pattern text)
 returns text language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '^' || string_agg(
         case m[1]
             when '**' then '.*'

@@ -47,7 +47,7 @@ create or replace function devart_private.check_document(
     p_title text, p_content text, p_metadata jsonb, p_source text, p_trust devart.task_trust
 )
 returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 begin
     if p_title is null then
         perform devart_private.refuse_argument('title', 'must be given');

@@ -113,7 +113,7 @@ create or replace function devart.knowledge_with_words(
     query text, filter jsonb default '{}', max_rows int default 50
 )
 returns table (id uuid, score float8) language plpgsql stable security definer rows 50
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_words tsquery[];
@@ -200,7 +200,7 @@ $$;
 -- Errors: 22023 query is missing or too long.
 create or replace function devart.prepare_search(query text)
 returns boolean language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_digest bytea := devart_private.text_digest(btrim(prepare_search.query));
     v_missing text[];
@@ -276,7 +276,7 @@ returns table (
     vector_rank int, similarity float8, embedding_model text
 )
 language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_depth int := greatest(50, max_results);

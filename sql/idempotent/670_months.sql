@@ -8,7 +8,8 @@
 -- The parts of devart.<p_table>, but for that of rows without one.
 create or replace function devart_private.months_of(p_table text)
 returns table (part regclass, starts_at timestamptz, ends_at timestamptz) language plpgsql stable
-set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD' as $$
+set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD'
+set standard_conforming_strings = on as $$
 begin
     return query
     select p.part,

@@ -247,7 +247,7 @@ create or replace function devart_private.take_github_comment(
     p_payload jsonb, p_subject text, p_delivery_id text
 )
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_login text := p_payload #>> '{comment,user,login}';
     v_at timestamptz := devart_private.github_moment(p_payload #> '{comment,created_at}');

@@ -4,7 +4,7 @@
 -- Errors: 22023 naming the place: review.comments[3].line.
 create or replace function devart_private.feedback_part(p_field text, p_value jsonb)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_properties constant jsonb := '{
         "comment": {

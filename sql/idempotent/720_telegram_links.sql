@@ -13,7 +13,7 @@ $$;
 -- Twelve characters of 32, each from five random bits of a UUID: ABCD-EFGH-JKMN.
 create or replace function devart_private.new_telegram_code()
 returns text language sql volatile
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select regexp_replace(string_agg(
         substr('0123456789ABCDEFGHJKMNPQRSTVWXYZ', (get_byte(r.bytes, b.place) & 31) + 1, 1), ''
         order by b.place), '(....)(....)(....)', '\1-\2-\3')

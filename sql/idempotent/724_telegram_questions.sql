@@ -10,7 +10,7 @@
 -- invisible is also in services/kit/src/invisible.rs.
 create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
 returns boolean language sql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select case
         when p_text is null then true
         when char_length(p_text) > p_most then false
@@ -33,7 +33,7 @@ $$;
 -- Cyrillic or Greek letter among Latin ones like one of them.
 create or replace function devart_private.action_in_words(p_approval devart.approvals)
 returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select jsonb_build_object(
         'summary', p_approval.summary, 'action', left(t.text, 1000),
         'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)

@@ -3,7 +3,7 @@
 -- A pattern as a LIKE pattern: * is anything.
 create or replace function devart_private.fits_pattern(p_text text, p_pattern text)
 returns boolean language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select p_text like replace(regexp_replace(p_pattern, '([\\%_])', '\\\1', 'g'), '*', '%')
 $$;
 
@@ -123,7 +123,7 @@ $$;
 -- of IPv6 in short. What is nothing of this stays as it is.
 create or replace function devart_private.canonical_target(p_target text)
 returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select lower(coalesce(
         case when p_target ~ '/' then devart_private.as_network(p_target)::text
             else '[' || host(devart_private.as_network(v6.parts[1])) || ']:' || v6.parts[2] end,
@@ -136,7 +136,7 @@ $$;
 -- in a way that some programs read otherwise: 0200.1.1.1 is 128.1.1.1 to many.
 create or replace function devart_private.is_egress(p_target text)
 returns boolean language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_parts text[] := regexp_match(p_target, '^(.+):([1-9][0-9]{0,4})$');
     v_host text := v_parts[1];
