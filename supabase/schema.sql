@@ -5339,6 +5339,64 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0486_drafts_and_links.sql', '8e6cce0711e17b8e9f9091e6d303ec4f934eea1746fa0ea04132368d7b3cc1ae');
 commit;
 
+-- ---- sql/incremental/0487_marketplace_search.sql ----
+
+begin;
+-- Indexes for searches in the marketplace (610_marketplace_lists.sql).
+
+set local role devart_owner;
+
+-- What a search looks through. Here, and never to be changed: an index is made of it.
+create function devart_private.words_of_item(p_name text, p_description text, p_tags text[])
+returns text language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select lower(concat_ws(' ', p_name, p_description, array_to_string(p_tags, ' ')))
+$$;
+
+create index marketplace_items_type_idx on devart.marketplace_items (type, name);
+
+reset role;
+
+-- Versions are published seldom, so nothing is left pending for each search to read.
+create index marketplace_items_tags_idx on devart.marketplace_items using gin (tags)
+    with (fastupdate = off);
+
+do $$
+begin
+    execute (
+        select format(
+            'create index marketplace_items_words_idx on devart.marketplace_items
+                using gin (devart_private.words_of_item(name, description, tags) %I.gin_trgm_ops)
+                with (fastupdate = off)', n.nspname)
+        from pg_extension e join pg_namespace n on n.oid = e.extnamespace
+        where e.extname = 'pg_trgm');
+end
+$$;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0487_marketplace_search.sql', '3b858e801e5fa506eafd29945642e4ea393c0826705a74545014c68ea7a9c94a');
+commit;
+
+-- ---- sql/incremental/0488_granted_raises.sql ----
+
+begin;
+-- What limits were raised by for a task (431_approval_budget.sql), until that is void.
+
+set local role devart_owner;
+
+create table devart_private.granted_raises (
+    id bigint generated always as identity constraint granted_raises_pkey primary key,
+    task_id uuid not null,
+    -- A service or a budgets row, and the window in which it was raised.
+    limit_id uuid not null,
+    window_id uuid not null,
+    raised_usd devart.window_usd not null
+);
+create index granted_raises_task_idx on devart_private.granted_raises (task_id);
+alter table devart_private.granted_raises enable row level security;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0488_granted_raises.sql', '2d3d5235f86029f9f354ca19269e44b3c398c25a01b1604f0ea8133039bc43d3');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -7660,12 +7718,15 @@ begin;
 -- Idempotency-Key: the first request's answer is kept for a day and given again.
 -- Both functions run in the transaction of the change, so key, change and answer commit together.
 
--- What the principal may do, when it is a person's: user:<uuid>; null for agents.
+-- What the principal may do, when it is a person's (user:<uuid>) or a script's (service:<uuid>,
+-- whose key the request's claims name); null for agents.
 create or replace function devart_private.role_of_principal(p_principal text)
 returns devart.app_role language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.role from devart.user_roles r
-    where r.user_id = case when p_principal ^@ 'user:' then substr(p_principal, 6)::uuid end
+    select coalesce(
+        (select r.role from devart.user_roles r
+         where r.user_id = substring(p_principal from '^user:(.*)')::uuid),
+        devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
 -- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
@@ -7678,11 +7739,20 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
+-- The lease that a task is worked on under, sealed; null when nobody has it.
+create or replace function devart_private.lease_of(p_task_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select t.lease_token from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
+$$;
+
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
--- something begin (a call, a step that is for once) is given only while that may begin.
+-- something begin (a call, a step that is for once) is given only while that may begin, and to an
+-- agent only while it has the lease that it was for.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
--- when it asked, 55000 with the code stopped or paused: people stopped what began.
+-- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease is
+-- lost.
 create or replace function devart_private.begin_idempotent(
     principal text, key text, request_hash bytea
 )
@@ -7705,6 +7775,13 @@ begin
     end if;
     if not devart_private.may_still_ask(begin_idempotent.principal, v_kept.app_role) then
         raise exception 'only who may ask gets the answer' using errcode = '42501';
+    end if;
+    if v_kept.app_role is null and exists (
+        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, lease uuid)
+        where w.lease is not null and w.lease is distinct from devart_private.lease_of(w.task_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'lease_token', 'is not the current lease of the task', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,
@@ -7731,7 +7808,9 @@ begin
     update devart_private.idempotency i
     set status = finish_idempotent.status, body = finish_idempotent.body,
         begun = case when finish_idempotent.status < 300 then (
-            select jsonb_agg(distinct to_jsonb(w)) from devart_private.begun_work() w) end
+            select jsonb_agg(distinct to_jsonb(w)
+                || jsonb_build_object('lease', devart_private.lease_of(w.task_id)))
+            from devart_private.begun_work() w) end
     where i.principal = finish_idempotent.principal and i.key = finish_idempotent.key;
 end
 $$;
@@ -9102,6 +9181,44 @@ begin
 end
 $$;
 
+-- Whether p_later is p_earlier or depends on it, directly or not. Walked from both ends by turns,
+-- each time further, until one end has nothing left: so it costs what the shorter side does.
+create or replace function devart_private.comes_after(p_later uuid, p_earlier uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_most bigint := 4;
+    v_seen uuid[];
+begin
+    loop
+        v_seen := array(
+            with recursive upstream (id) as (
+                select p_later
+                union
+                -- (offset: for each by itself, whatever the statistics say.)
+                select d.depends_on from upstream u cross join lateral (
+                    select d.depends_on from devart.task_dependencies d
+                    where d.task_id = u.id offset 0) d
+            ) select u.id from upstream u limit v_most);
+        if p_earlier = any (v_seen) or cardinality(v_seen) < v_most then
+            return p_earlier = any (v_seen);
+        end if;
+        v_seen := array(
+            with recursive downstream (id) as (
+                select p_earlier
+                union
+                select d from downstream w cross join lateral devart_private.dependents(w.id) d
+            ) select w.id from downstream w limit v_most);
+        if p_later = any (v_seen) or cardinality(v_seen) < v_most then
+            return p_later = any (v_seen);
+        end if;
+        v_most := v_most * 4;
+    end loop;
+end
+$$;
+
 -- Refuses a dependency that closes a circle. A task on which nothing depends closes none: so making
 -- a chain costs each task the same. The caller has the task locked, so that nothing begins to
 -- depend on it. The others come here one by one: opposite halves of a circle, made at once, would
@@ -9127,18 +9244,7 @@ begin
     if not v_may_close then
         return;
     end if;
-    if exists (
-        with recursive upstream (task_id) as (
-            select p_depends_on
-            union
-            select d.depends_on
-            -- (offset: for each by itself, whatever the statistics say.)
-            from upstream u cross join lateral (
-                select d.depends_on from devart.task_dependencies d
-                where d.task_id = u.task_id offset 0) d
-        )
-        select from upstream u where u.task_id = p_task_id
-    ) then
+    if devart_private.comes_after(p_depends_on, p_task_id) then
         perform devart_private.refuse_argument('depends_on', 'must not form a cycle');
     end if;
 end
@@ -9619,12 +9725,20 @@ $$;
 -- Creates many tasks in one statement; each element has the arguments of create_task but
 -- depends_on and needs_approval. Returns their ids in the order given; for an idempotency_key that
 -- is known already, also from the same batch, that of the task that it made.
--- Errors: as create_task; 22023 when tasks is not an array of objects, or one names these two.
+-- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_members constant text[] := array[
+        'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
+        'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
+        'traceparent', 'timeout_seconds'];
     v_problem text;
+    v_task record;
+    v_ids uuid[];
+    v_place int := 1;
+    v_tries_left int := 5;
 begin
     if jsonb_typeof(create_tasks.tasks) is distinct from 'array'
        or jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (@.type() != "object")') then
@@ -9632,11 +9746,17 @@ begin
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- Left out in silence, it would run before anybody has approved it.
-    if jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (
-        @.needs_approval != null && @.needs_approval != false || @.depends_on[0] != null)',
-        silent => true)
-    then
-        raise exception 'tasks must not have needs_approval or depends_on: create_task has them'
+    select m.key into v_problem
+    from jsonb_array_elements(create_tasks.tasks) t cross join lateral jsonb_each(t - v_members) m
+    where t - v_members <> '{}' and (m.key, m.value) not in (
+        ('needs_approval', 'null'), ('needs_approval', 'false'),
+        ('depends_on', 'null'), ('depends_on', '[]'))
+    limit 1;
+    if found then
+        raise exception 'tasks must not have %', case
+            when v_problem in ('needs_approval', 'depends_on')
+                then 'needs_approval or depends_on: create_task has them'
+            else to_json(left(v_problem, 100))::text end
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- What goes into a column is written out before its type is asked, and some kilobytes of
@@ -9654,24 +9774,36 @@ begin
     if jsonb_path_exists(
         create_tasks.tasks, 'strict $[*] ? (@.idempotency_key != null)', silent => true)
     then
-        return query
-        select c.id
-        from rows from (jsonb_to_recordset(create_tasks.tasks) as (
-            title text, description text, priority devart.task_priority, payload jsonb,
-            parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
-            max_retries int, estimated_cost_usd numeric, idempotency_key text, traceparent text,
-            timeout_seconds int
-        )) with ordinality as n (
-            title, description, priority, payload, parent_task_id, service_id,
-            required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, place
-        )
-        cross join lateral devart.create_task(
-            n.title, n.description, n.priority, n.payload, n.parent_task_id, n.service_id,
-            n.required_capabilities, n.run_at, n.max_retries, n.estimated_cost_usd,
-            idempotency_key => n.idempotency_key, traceparent => n.traceparent,
-            timeout_seconds => n.timeout_seconds) c
-        order by n.place;
+        loop
+            begin
+                for v_task in
+                    select * from rows from (jsonb_to_recordset(create_tasks.tasks) as (
+                        title text, description text, priority devart.task_priority, payload jsonb,
+                        parent_task_id uuid, service_id uuid, required_capabilities text[],
+                        run_at timestamptz, max_retries int, estimated_cost_usd numeric,
+                        idempotency_key text, traceparent text, timeout_seconds int
+                    )) with ordinality r order by r.ordinality <> v_place, r.ordinality
+                loop
+                    v_place := v_task.ordinality;
+                    v_ids[v_place] := (select c.id from devart.create_task(
+                        v_task.title, v_task.description, v_task.priority, v_task.payload,
+                        v_task.parent_task_id, v_task.service_id, v_task.required_capabilities,
+                        v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
+                        idempotency_key => v_task.idempotency_key,
+                        traceparent => v_task.traceparent,
+                        timeout_seconds => v_task.timeout_seconds) c);
+                end loop;
+                exit;
+            -- Another batch has the same keys in another order. This one gives way and begins
+            -- with the key that it waited for, so as to wait for the other with nothing in hand.
+            exception when deadlock_detected then
+                v_tries_left := v_tries_left - 1;
+                if v_tries_left = 0 then
+                    raise;
+                end if;
+            end;
+        end loop;
+        return query select unnest(v_ids);
         return;
     end if;
     return query
@@ -10099,7 +10231,7 @@ $$;
 -- A LIKE pattern for texts that contain these words, whatever characters they have.
 create or replace function devart_private.like_pattern(p_words text)
 returns text language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '%' || regexp_replace(p_words, '([\\%_])', '\\\1', 'g') || '%'
 $$;
 
@@ -13032,6 +13164,18 @@ begin
 end
 $$;
 
+-- Raises the limit of a service or a budget for this window; a negative amount takes that back.
+create or replace function devart_private.raise_limit(p_id uuid, p_usd numeric)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.service_registry s
+    set budget_usd = s.budget_usd + p_usd, raised_usd = s.raised_usd + p_usd where s.id = p_id;
+    update devart.budgets b
+    set budget_usd = b.budget_usd + p_usd, raised_usd = b.raised_usd + p_usd where b.id = p_id;
+end
+$$;
+
 -- What people raised a limit by for single tasks was for the window that is over.
 create or replace function devart_private.end_raise(p_id uuid)
 returns void language plpgsql
@@ -15042,6 +15186,7 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.end_budget_wait(old.id);
     perform devart_private.end_holds_of_task(old.id);
+    delete from devart_private.granted_raises r where r.task_id = old.id;
     -- Unless the lines of others go on there.
     delete from devart_private.task_lines l
     where l.task_id = old.id
@@ -15077,23 +15222,73 @@ begin
 end
 $$;
 
--- Gives back what people granted a task and no claim has taken up.
+-- Lowers the limits that people raised for a task, as far as the money is neither spent nor held,
+-- and nobody has set them since. They are locked.
+create or replace function devart_private.take_back_raises(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_raise devart_private.granted_raises;
+begin
+    for v_raise in
+        delete from devart_private.granted_raises r where r.task_id = p_task_id returning r.*
+    loop
+        perform devart_private.raise_limit(
+            v_raise.limit_id, -least(v_raise.raised_usd, l.raised_usd, l.room_usd))
+        from (
+            select b.window_id, b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd
+            from devart.budgets b where b.id = v_raise.limit_id
+            union all
+            select s.window_id, s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd
+            from devart.service_registry s where s.id = v_raise.limit_id
+        ) l (window_id, raised_usd, room_usd)
+        where l.window_id = v_raise.window_id and l.raised_usd > 0 and l.room_usd > 0;
+    end loop;
+end
+$$;
+
+-- Takes back what people granted a task and no call has used: the holds, also that of a claim that
+-- is over, and what limits were raised by.
 create or replace function devart_private.void_grants(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_granted uuid[];
+    v_limits uuid[];
 begin
     v_granted := array(
         select h.id from devart.holds h
         where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
-          and h.attempt is null and not h.dispatched
+          and not h.dispatched and not devart_private.lease_keeps_hold(h)
         order by h.id for no key update);
-    if v_granted <> '{}' then
+    v_limits := array(
+        select r.limit_id from devart_private.granted_raises r where r.task_id = p_task_id
+        union
+        select unnest(h.service_id || h.budget_ids) from devart.holds h
+        where h.id = any (v_granted));
+    if v_limits <> '{}' then
+        perform devart_private.lock_budgets(v_limits, true);
+        perform devart_private.lock_services(v_limits, true);
         perform devart_private.release_holds(v_granted, 'RELEASED');
+        perform devart_private.take_back_raises(p_task_id);
     end if;
 end
 $$;
+
+-- What was granted was for the life that the task had then, however it gets another.
+create or replace function devart_private.retried_tasks_after_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from devart_private.granted_raises r where r.task_id = new.task_id) then
+        perform devart_private.void_grants(new.task_id);
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
+    for each row execute function devart_private.retried_tasks_after_insert();
 
 -- An edit of what a task costs voids what people granted it, which was for another service or
 -- amount, and makes the question of a waiting one moot: it tries again, and asks again if need be.
@@ -20513,20 +20708,26 @@ $$;
 create or replace function devart_private.raise_budgets_for(p_wait devart_private.budget_waits)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_raise record;
 begin
-    update devart.budgets b
-    set budget_usd = b.spent_usd + b.held_usd + p_wait.needed_usd,
-        raised_usd = b.raised_usd + b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd
-    where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
-      and b.hard_limit and b.spent_usd + b.held_usd + p_wait.needed_usd > b.budget_usd;
-    update devart.service_registry s
-    -- A suspension ends only with room for more than nothing.
-    set budget_usd = s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001),
-        raised_usd = s.raised_usd + s.spent_usd + s.held_usd
-            + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
-    where s.id = p_wait.service_id
-      and s.hard_limit
-      and s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) > s.budget_usd;
+    for v_raise in
+        select b.id, b.window_id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        from devart.budgets b
+        where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
+          and b.hard_limit
+        union all
+        -- A suspension ends only with room for more than nothing.
+        select s.id, s.window_id,
+            s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
+    loop
+        if v_raise.usd > 0 then
+            perform devart_private.raise_limit(v_raise.id, v_raise.usd);
+            insert into devart_private.granted_raises (task_id, limit_id, window_id, raised_usd)
+            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd);
+        end if;
+    end loop;
 end
 $$;
 
@@ -20910,7 +21111,7 @@ begin;
 -- anything.
 create or replace function devart_private.pattern_as_regexp(p_pattern text)
 returns text language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '^' || string_agg(
         case m[1]
             when '**' then '.*'
@@ -21499,7 +21700,7 @@ create or replace function devart_private.check_document(
     p_title text, p_content text, p_metadata jsonb, p_source text, p_trust devart.task_trust
 )
 returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 begin
     if p_title is null then
         perform devart_private.refuse_argument('title', 'must be given');
@@ -22463,7 +22664,7 @@ create or replace function devart.knowledge_with_words(
     query text, filter jsonb default '{}', max_rows int default 50
 )
 returns table (id uuid, score float8) language plpgsql stable security definer rows 50
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_words tsquery[];
@@ -22550,7 +22751,7 @@ $$;
 -- Errors: 22023 query is missing or too long.
 create or replace function devart.prepare_search(query text)
 returns boolean language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_digest bytea := devart_private.text_digest(btrim(prepare_search.query));
     v_missing text[];
@@ -22626,7 +22827,7 @@ returns table (
     vector_rank int, similarity float8, embedding_model text
 )
 language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
     v_depth int := greatest(50, max_results);
@@ -23075,33 +23276,74 @@ begin
 end
 $$;
 
+-- The condition on an item i that it is the version to install, and what is looked for. Word by
+-- word, since an index of trigrams does not answer "like all".
+create or replace function devart_private.item_condition(
+    p_query text, p_tag text, p_type devart.item_type
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' and ',
+        'i.id = (select m.id from devart.marketplace m where m.name = i.name)',
+        'i.type = ' || quote_literal(p_type),
+        'i.tags @> array[' || quote_literal(lower(p_tag)) || ']',
+        (select string_agg(distinct format(
+            'devart_private.words_of_item(i.name, i.description, i.tags) like %L',
+            devart_private.like_pattern(w)), ' and ')
+         from regexp_split_to_table(lower(p_query), '[[:space:]]+') w where w <> ''))
+$$;
+
+-- What comes before the name in the place of an item that was used so often.
+create or replace function devart_private.rank_of_uses(p_uses numeric)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select lpad((1e15 - p_uses)::bigint::text, 16, '0') || ' '
+$$;
+
+drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
+
 -- What the caller finds in the marketplace. query: words that are all in name, description or tags,
 -- whatever their case. place: what a list is ordered by, the name or (by_use) how often it was used
--- in the last 30 days.
+-- in the last 30 days. At most max_rows (1 to 1000; null: all), of those after a place. With its
+-- owner's rights, since behind a policy "like" uses no index.
+-- Errors: 22023 max_rows out of range.
 create or replace function devart.search_marketplace(
     query text default null, tag text default null, type devart.item_type default null,
-    by_use boolean default false
+    by_use boolean default false, after text default null, max_rows int default null
 )
-returns table (item_id uuid, place text) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+returns table (item_id uuid, place text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_after text := coalesce(search_marketplace.after, '');
+    v_unused text := case when by_use then devart_private.rank_of_uses(0) else '' end;
+    v_installed text[] := '{}';
 begin
+    perform devart_private.check_max_rows(coalesce(max_rows, 1));
     -- Nobody looks for so much, and each item would be compared with all of it.
-    if greatest(char_length(search_marketplace.query), char_length(search_marketplace.tag)) > 2000
-    then
+    if greatest(char_length(query), char_length(tag)) > 2000 or not devart_private.sees_all() then
         return;
     end if;
-    return query
-    select m.id, case when search_marketplace.by_use
-        then lpad((1e15 - (devart.item_figures(m.name) ->> 'uses')::numeric)::bigint::text, 16, '0')
-            || ' ' || m.name
-        else m.name end
-    from devart.marketplace m
-    where m.type = coalesce(search_marketplace.type, m.type)
-      and (search_marketplace.tag is null or lower(search_marketplace.tag) = any (m.tags))
-      and not exists (
-          select from regexp_split_to_table(lower(search_marketplace.query), '\s+') w
-          where strpos(lower(concat_ws(
-              ' ', m.name, m.description, array_to_string(m.tags, ' '))), w) = 0);
+    -- Only what is installed has uses to count; the rest comes by name.
+    if by_use then
+        v_installed := array(
+            select distinct i.name from devart.marketplace_items i where i.id = any (array(
+                select w.item_id from devart.workflows w where w.item_id is not null
+                union
+                select a.item_id from devart.agents a where a.item_id is not null)));
+    end if;
+    return query execute format($sql$
+        select * from (
+            (select i.id, devart_private.rank_of_uses(
+                    (devart.item_figures(i.name) ->> 'uses')::numeric) || i.name as place
+             from devart.marketplace_items i where i.name = any ($1) and %1$s offset 0)
+            union all
+            (select i.id, $2 || i.name from devart.marketplace_items i
+             where i.name <> all ($1) and i.name > $3 and %1$s order by i.name limit $5)
+        ) f where f.place > $4 order by f.place limit $5 $sql$,
+        devart_private.item_condition(query, tag, search_marketplace.type))
+    using v_installed, v_unused,
+        case when v_after ^@ v_unused then substr(v_after, length(v_unused) + 1) else '' end,
+        v_after, max_rows;
 end
 $$;
 
@@ -24266,7 +24508,8 @@ begin;
 -- The parts of devart.<p_table>, but for that of rows without one.
 create or replace function devart_private.months_of(p_table text)
 returns table (part regclass, starts_at timestamptz, ends_at timestamptz) language plpgsql stable
-set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD' as $$
+set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD'
+set standard_conforming_strings = on as $$
 begin
     return query
     select p.part,
@@ -25779,7 +26022,7 @@ create or replace function devart_private.take_github_comment(
     p_payload jsonb, p_subject text, p_delivery_id text
 )
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_login text := p_payload #>> '{comment,user,login}';
     v_at timestamptz := devart_private.github_moment(p_payload #> '{comment,created_at}');
@@ -27154,7 +27397,7 @@ begin;
 -- Errors: 22023 naming the place: review.comments[3].line.
 create or replace function devart_private.feedback_part(p_field text, p_value jsonb)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_properties constant jsonb := '{
         "comment": {
@@ -27958,7 +28201,7 @@ $$;
 -- Twelve characters of 32, each from five random bits of a UUID: ABCD-EFGH-JKMN.
 create or replace function devart_private.new_telegram_code()
 returns text language sql volatile
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select regexp_replace(string_agg(
         substr('0123456789ABCDEFGHJKMNPQRSTVWXYZ', (get_byte(r.bytes, b.place) & 31) + 1, 1), ''
         order by b.place), '(....)(....)(....)', '\1-\2-\3')
@@ -28446,7 +28689,7 @@ begin;
 -- invisible is also in services/kit/src/invisible.rs.
 create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
 returns boolean language sql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select case
         when p_text is null then true
         when char_length(p_text) > p_most then false
@@ -28469,7 +28712,7 @@ $$;
 -- Cyrillic or Greek letter among Latin ones like one of them.
 create or replace function devart_private.action_in_words(p_approval devart.approvals)
 returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select jsonb_build_object(
         'summary', p_approval.summary, 'action', left(t.text, 1000),
         'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
@@ -28987,7 +29230,7 @@ begin;
 -- A pattern as a LIKE pattern: * is anything.
 create or replace function devart_private.fits_pattern(p_text text, p_pattern text)
 returns boolean language sql immutable parallel safe
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select p_text like replace(regexp_replace(p_pattern, '([\\%_])', '\\\1', 'g'), '*', '%')
 $$;
 
@@ -29107,7 +29350,7 @@ $$;
 -- of IPv6 in short. What is nothing of this stays as it is.
 create or replace function devart_private.canonical_target(p_target text)
 returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select lower(coalesce(
         case when p_target ~ '/' then devart_private.as_network(p_target)::text
             else '[' || host(devart_private.as_network(v6.parts[1])) || ']:' || v6.parts[2] end,
@@ -29120,7 +29363,7 @@ $$;
 -- in a way that some programs read otherwise: 0200.1.1.1 is 128.1.1.1 to many.
 create or replace function devart_private.is_egress(p_target text)
 returns boolean language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_parts text[] := regexp_match(p_target, '^(.+):([1-9][0-9]{0,4})$');
     v_host text := v_parts[1];
@@ -32177,7 +32420,7 @@ grant execute on function
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),
     devart.set_item_status(text, text, devart.item_status, text),
     devart.install_item(text, text, text, jsonb), devart.item_figures(text, text),
-    devart.search_marketplace(text, text, devart.item_type, boolean),
+    devart.search_marketplace(text, text, devart.item_type, boolean, text, int),
     devart.agent_card(text, text, text),
     devart.usage_by(text[], date, date), devart.costs_by_kind(date, date), devart.task_costs(uuid),
     devart.flag_costly_tasks(), devart.unflag_task(uuid, text),
