@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import random
+import signal
 import sys
 import time
 import warnings
@@ -66,6 +67,16 @@ def short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(random, "uniform", lambda *bounds: draw(*bounds) / 50)
     for module in ("handler", "heartbeat", "worker"):
         monkeypatch.setattr(f"devart.{module}._TICK_SECONDS", 0.02)
+
+
+@pytest.fixture
+def usual_signals() -> Iterator[None]:
+    """SIGINT and SIGTERM as in a program that has just begun, and afterwards as they were."""
+    for_sigint = signal.signal(signal.SIGINT, signal.default_int_handler)
+    for_sigterm = signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    yield
+    signal.signal(signal.SIGINT, for_sigint)
+    signal.signal(signal.SIGTERM, for_sigterm)
 
 
 @pytest.fixture

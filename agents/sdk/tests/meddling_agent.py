@@ -39,7 +39,8 @@ def _set_both(number: int) -> None:
 WAYS: dict[str, Callable[[Any], object]] = {
     "add_and_remove": _add_and_remove,
     "default": lambda number: signal.signal(number, signal.SIG_DFL),
-    "ignore": lambda number: signal.signal(number, signal.SIG_IGN),
+    "ignore_sigterm": lambda _: signal.signal(signal.SIGTERM, signal.SIG_IGN),
+    "ignore_a_moment": lambda number: signal.signal(number, signal.signal(number, signal.SIG_IGN)),
     "imported_early": lambda number: imported_early(number, signal.SIG_DFL),
     "own_handler": lambda number: signal.signal(number, lambda *_: None),
     "own_descriptor": _set_descriptor,

@@ -7,6 +7,7 @@ import inspect
 import multiprocessing
 import signal
 import socket
+import subprocess
 import sys
 import threading
 import time
@@ -16,11 +17,15 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 import pytest
+from loops import RUNS
 from stand_in import StandIn
 
 from devart import AgentSDK, AsyncAgentSDK, LeaseLost, Task, TaskFailed
 
 _T = TypeVar("_T")
+
+# What a handler does to signals outlasts the work.
+pytestmark = pytest.mark.usefixtures("usual_signals")
 
 
 def _run(coroutine: Coroutine[Any, Any, _T]) -> _T:
@@ -543,3 +548,48 @@ def test_a_forked_child_does_with_a_signal_what_the_handler_wished(
 
     _run(work())
     assert child.exitcode == status
+
+
+async def _listen_during(api: StandIn, meddle: Callable[[], object]) -> None:
+    api.offer()
+
+    async def handle(_: Task) -> None:
+        meddle()
+
+    async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+        await sdk.start_consuming(handle, signals=True, max_tasks=1)
+    assert api.asked("report-failure") == []
+
+
+def test_a_child_that_is_started_while_ctrl_c_is_ignored_ignores_it(api: StandIn) -> None:
+    def start_shielded() -> None:
+        before = signal.signal(signal.SIGINT, signal.SIG_IGN)
+        subprocess.run(["/bin/sh", "-c", "kill -INT $$"], check=True)
+        signal.signal(signal.SIGINT, before)
+
+    _run(_listen_during(api, start_shielded))
+
+
+def test_the_sdks_signal_handler_does_after_the_work_what_was_done_before(api: StandIn) -> None:
+    heard: list[int] = []
+    saved: list[Any] = []
+    signal.signal(signal.SIGTERM, lambda number, _: heard.append(number))
+
+    _run(_listen_during(api, lambda: saved.append(signal.getsignal(signal.SIGTERM))))
+
+    signal.signal(signal.SIGTERM, saved[0])
+    signal.raise_signal(signal.SIGTERM)
+    assert heard == [signal.SIGTERM]
+
+
+@pytest.mark.parametrize("loop_name", RUNS)
+def test_a_handler_for_sigterm_that_is_set_meanwhile_stays(api: StandIn, loop_name: str) -> None:
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)  # or a failure would end pytest
+
+    async def work() -> None:
+        loop, heard = asyncio.get_running_loop(), asyncio.Event()
+        await _listen_during(api, lambda: loop.add_signal_handler(signal.SIGTERM, heard.set))
+        signal.raise_signal(signal.SIGTERM)
+        await asyncio.wait_for(heard.wait(), 10)
+
+    RUNS[loop_name](work())

@@ -22,7 +22,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, partial
 from types import ModuleType
 
-from devart.signals import SIGNALS, SignalHandler, Tell, forward_signals, forwarder
+from devart.signals import SIGNALS, Forwarder, SignalHandler, Tell, forward_signals
 
 # Added to the number of a signal that Python's handler tells of; no signal has such a number.
 _BY_HANDLER = 128
@@ -101,8 +101,10 @@ def _set_handler(
     tell: Tell, set_handler: Callable[..., object], number: int, handler: SignalHandler
 ) -> object:
     """Do as `signal.signal`, but keep listening where nobody would."""
-    if number in SIGNALS and handler in _NOBODY_LISTENS:
-        handler = forwarder(tell, handler)
+    # So programs shield a child from Ctrl-C, and it inherits only what the system knows of.
+    shields = (number, handler) == (signal.SIGINT, signal.SIG_IGN)
+    if number in SIGNALS and handler in _NOBODY_LISTENS and not shields:
+        handler = Forwarder(tell, handler)
     return set_handler(number, handler)
 
 

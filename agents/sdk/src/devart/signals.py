@@ -10,6 +10,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 from types import FrameType
 
 from devart.logs import get_logger
@@ -28,13 +29,17 @@ _GRACE_SECONDS = 2.0
 _TICK_SECONDS = 0.1
 _FLUSH_SECONDS = 1.0
 
+# Who hears about signals now, and in which process: one that is forked inherits this.
+_told: set[tuple[Tell, int]] = set()
+
 
 @contextmanager
 def forward_signals(tell: Tell) -> Iterator[None]:
     """Call `tell` with the signal instead of raising.
 
     Outside the main thread, where Python allows no handlers, do nothing. In a process that is
-    forked meanwhile, signals have the effect that they had before.
+    forked meanwhile, signals have the effect that they had before. A handler that somebody else
+    sets meanwhile stays.
 
     A signal handler runs between any two instructions of the main thread, so `tell` must take no
     lock that this thread may hold: `SimpleQueue.put` is made for that, and the rest is done by
@@ -44,28 +49,37 @@ def forward_signals(tell: Tell) -> Iterator[None]:
         _log.info("signals are not listened to outside of the main thread: stop() ends the work")
         yield
         return
-    before = {number: signal.getsignal(number) or signal.SIG_DFL for number in SIGNALS}
-    for number, handler in before.items():
-        signal.signal(number, forwarder(tell, handler))
+    _told.add(told := (tell, os.getpid()))
     try:
+        for number in SIGNALS:
+            signal.signal(number, Forwarder(tell, signal.getsignal(number) or signal.SIG_DFL))
         yield
     finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)
+        for number in SIGNALS:
+            if isinstance(handler := signal.getsignal(number), Forwarder) and handler.tell == tell:
+                signal.signal(number, handler.usual)
+        _told.discard(told)
 
 
-def forwarder(tell: Tell, usual: SignalHandler) -> SignalHandler:
-    """Return a handler that calls `tell`; in a forked process the signal goes to `usual`."""
-    process_id = os.getpid()
+@dataclass(frozen=True)
+class Forwarder:
+    """A signal handler that calls `tell`, for the length of its `forward_signals`.
 
-    def forward(number: int, _: FrameType | None) -> None:
-        if os.getpid() == process_id:
-            tell(signal.Signals(number))
-        else:
-            signal.signal(number, usual)
+    It does as `usual` in a forked process, and for somebody who has kept it beyond that block.
+    """
+
+    tell: Tell
+    usual: SignalHandler
+
+    def __call__(self, number: int, frame: FrameType | None) -> None:
+        """Handle a signal."""
+        if (self.tell, os.getpid()) in _told:
+            self.tell(signal.Signals(number))
+        elif callable(self.usual):
+            self.usual(number, frame)
+        elif self.usual == signal.SIG_DFL:
+            signal.signal(number, signal.SIG_DFL)
             os.kill(os.getpid(), number)
-
-    return forward
 
 
 def end_with_main_thread(number: signal.Signals, held_up: Callable[[], bool]) -> None:
