@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import dis
+import functools
 import inspect
+import signal
 import threading
 import traceback
 from itertools import pairwise
@@ -24,16 +26,33 @@ def is_by_signal(end: BaseException) -> bool:
     if threading.current_thread() is not threading.main_thread():
         return False
     frames = [frame for frame, _ in traceback.walk_tb(end.__traceback__)]
-    if any(_was_given(frame, caller) for caller, frame in pairwise(frames)):
+    if any(_handles_a_signal(frame, caller) for caller, frame in pairwise(frames)):
         return True
-    return isinstance(end, KeyboardInterrupt) and not _is_by_the_code(end)
+    return (
+        isinstance(end, KeyboardInterrupt)
+        and signal.getsignal(signal.SIGINT) is signal.default_int_handler
+        # That of a process pool's worker has its traceback as a cause, and is raised again by C.
+        and end.__cause__ is None
+        and not _is_by_the_code(end)
+    )
 
 
-def _was_given(frame: FrameType, caller: FrameType) -> bool:
-    arguments = inspect.getargvalues(frame)
-    named = [arguments.locals.get(name) for name in arguments.args]
-    rest = arguments.locals.get(arguments.varargs or "")
-    return any(value is caller for value in (*named, *(rest if type(rest) is tuple else ())))
+def _handles_a_signal(frame: FrameType, caller: FrameType) -> bool:
+    names, rest_name, _, values = inspect.getargvalues(frame)
+    rest = values.get(rest_name) if rest_name else ()
+    given = (*(values.get(name) for name in names), *(rest if type(rest) is tuple else ()))
+    if any(value is caller for value in given):
+        return True
+    # Only if it has deleted arguments does its code count: anybody may call a signal handler.
+    return any(name not in values for name in names) and any(
+        frame.f_code is _code_of_handler(number) for number in signal.valid_signals()
+    )
+
+
+def _code_of_handler(number: int) -> object:
+    handler = signal.getsignal(number)
+    function = handler.func if isinstance(handler, functools.partial) else handler
+    return getattr(function, "__code__", None)
 
 
 def _is_by_the_code(end: BaseException) -> bool:
@@ -42,6 +61,8 @@ def _is_by_the_code(end: BaseException) -> bool:
         trace = trace.tb_next
     if trace is None:
         return True
-    operation, argument = trace.tb_frame.f_code.co_code[trace.tb_lasti : trace.tb_lasti + 2]
-    name = dis.opname[operation]
+    code, place = trace.tb_frame.f_code.co_code, trace.tb_lasti
+    if not 0 <= place < len(code) - 1:  # the function had not begun, or is Cython's
+        return False
+    name, argument = dis.opname[code[place]], code[place + 1]
     return name in _RAISING or (name == "RESUME" and argument & _AFTER_AWAIT == _AFTER_AWAIT)
