@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import gc
 import re
 import signal
 import socket
 import sys
 import threading
+import weakref
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -52,6 +54,13 @@ async def _await_a_task_of_another_context(loop: Any, leave: Leave) -> None:
         await loop.create_task(_call(leave))
     else:
         await loop.create_task(_call(leave), context=contextvars.Context())
+
+
+async def _from_a_task_of_another_context(loop: Any, leave: Leave) -> None:
+    def pass_on() -> None:
+        loop.create_task(_call(lambda: loop.call_soon(leave)))
+
+    await _await_a_task_of_another_context(loop, pass_on)
 
 
 async def _when_done(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
@@ -155,6 +164,7 @@ async def _at_a_signal(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
 _WAYS: dict[str, Way] = {
     "awaited_task": _await_a_hand_built_task,
     "other_context": _await_a_task_of_another_context,
+    "from_other_context": _from_a_task_of_another_context,
     "forgotten_task": lambda _, leave: asyncio.Task(_call(leave)),
     "pending_future": _await_a_future(pending=True),
     "ended_future": _await_a_future(pending=False),
@@ -319,3 +329,103 @@ def test_the_loop_still_refuses_a_coroutine_as_a_callback(api: StandIn, loop_nam
 
     _consume(api, loop_name, handle, 1)
     assert api.asked("report-failure")[0]["error"].startswith("TypeError: coroutines cannot")
+
+
+@_with_each_loop
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="a task cannot be given a context")
+def test_a_context_that_handlers_share_is_left_as_it_is(api: StandIn, loop_name: str) -> None:
+    api.offer(task_id="innocent")
+    api.offer(task_id="harm")
+    shared, used = contextvars.Context(), asyncio.Event()
+
+    async def handle(task: Task) -> None:
+        loop: Any = asyncio.get_running_loop()
+        if task.id == "innocent":
+            used.set()
+            await loop.create_task(_failure_is_reported(api), context=shared)
+        else:
+            await used.wait()
+            await loop.create_task(_call(_exit), context=shared)
+
+    _consume(api, loop_name, handle, 2)
+    _assert_only_the_guilty_failed(api, "SystemExit")
+    assert not shared
+
+
+def test_debug_mode_names_the_task_that_is_slow(
+    api: StandIn, caplog: pytest.LogCaptureFixture
+) -> None:
+    api.offer()
+
+    async def handle(_: Task) -> None:
+        asyncio.get_running_loop().set_debug(True)
+        asyncio.get_running_loop().slow_callback_duration = 0
+        await asyncio.create_task(asyncio.sleep(0), name="the slow one")
+
+    _consume(api, "asyncio", handle, 1)
+    assert re.search("Executing <Task [a-z]+ name='the slow one'", caplog.text)
+
+
+@_with_each_loop
+def test_a_protocol_may_change_its_class(api: StandIn, loop_name: str) -> None:
+    api.offer()
+    heard: asyncio.Queue[str] = asyncio.Queue()
+
+    class Before(asyncio.Protocol):
+        def connection_made(self, _: object) -> None:
+            self.__class__ = After
+
+        def connection_lost(self, _: object) -> None:
+            heard.put_nowait("Before")
+
+    class After(Before):
+        def connection_lost(self, _: object) -> None:
+            heard.put_nowait("After")
+
+    async def handle(_: Task) -> str:
+        ours, theirs = socket.socketpair()
+        with theirs:
+            await asyncio.get_running_loop().create_connection(Before, sock=ours)
+        return await heard.get()
+
+    _consume(api, loop_name, handle, 1)
+    assert api.asked("status")[0]["result"] == "After"
+
+
+def test_on_pythons_loop_a_closed_stream_needs_no_garbage_collector(api: StandIn) -> None:
+    api.offer()
+
+    async def use_a_stream() -> weakref.ref[asyncio.BaseProtocol]:
+        ours, theirs = socket.socketpair()
+        with theirs:
+            _, writer = await asyncio.open_connection(sock=ours)
+            protocol = weakref.ref(writer.transport.get_protocol())
+            writer.close()
+            await writer.wait_closed()
+        return protocol
+
+    async def handle(_: Task) -> bool:
+        return (await use_a_stream())() is None
+
+    gc.disable()
+    try:
+        _consume(api, "asyncio", handle, 1)
+    finally:
+        gc.enable()
+    assert api.asked("status")[0]["result"] is True
+
+
+@_with_each_loop
+def test_the_connection_of_a_protocol_that_exits_is_closed(api: StandIn, loop_name: str) -> None:
+    api.offer()
+    ours, theirs = socket.socketpair()
+
+    async def handle(_: Task) -> None:
+        protocol = type("Leaving", (asyncio.Protocol,), {"eof_received": _exit})
+        await asyncio.get_running_loop().create_connection(protocol, sock=ours)
+        theirs.shutdown(socket.SHUT_WR)
+        await _for_ever()
+
+    with ours, theirs:
+        _consume(api, loop_name, handle, 1)
+        assert ours.fileno() == -1

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import inspect
 import os
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, InvalidStateError
@@ -34,7 +35,10 @@ _TAKE_A_CALLBACK = {
     "_add_reader": 1,
     "_add_writer": 1,
 }
-_TAKE_A_PROTOCOL_FACTORY = (
+# Methods that take a factory of protocols. Python's loop may hear of the end of a child from a
+# thread, which has no handler's context, so for these `_add_reader` does not do.
+_START_A_CHILD = ("subprocess_exec", "subprocess_shell")
+_CONNECT = (
     "create_connection",
     "create_server",
     "create_unix_connection",
@@ -43,8 +47,6 @@ _TAKE_A_PROTOCOL_FACTORY = (
     "connect_accepted_socket",
     "connect_read_pipe",
     "connect_write_pipe",
-    "subprocess_exec",
-    "subprocess_shell",
 )
 _OF_A_PROTOCOL = frozenset(
     name
@@ -91,14 +93,11 @@ def contain_exits(loop: asyncio.AbstractEventLoop) -> None:
     """Wrap the loop's methods. It is never undone: what a handler starts may outlive the work."""
     if getattr(loop, "_devart_contains_exits", False):
         return
-    wrappers = {"create_task": _passing_on_the_handler}
     for name, place in _TAKE_A_CALLBACK.items():
-        wrappers[name] = functools.partial(_guarding, _Guarded, "callback", place)
-    for name in _TAKE_A_PROTOCOL_FACTORY:
-        wrappers[name] = functools.partial(_guarding, _GuardedFactory, "protocol_factory", 0)
-    for name, wrap in wrappers.items():
         if hasattr(loop, name):
-            setattr(loop, name, wrap(getattr(loop, name)))
+            setattr(loop, name, _guarding(_Guarded, "callback", place, getattr(loop, name)))
+    for name in _START_A_CHILD if hasattr(loop, "_add_reader") else _START_A_CHILD + _CONNECT:
+        setattr(loop, name, _guarding(_GuardedFactory, "protocol_factory", 0, getattr(loop, name)))
     vars(loop)["_devart_contains_exits"] = True
 
 
@@ -108,27 +107,45 @@ def _guarding(
     """Return the method so that it guards one argument, where that is to run for a handler."""
 
     def call(*given: Any, **named: Any) -> object:
+        by_place = len(given) > place
+        callback = given[place] if by_place else named.get(keyword)
         context: Context | None = named.get("context")
-        exited = _exited.get(None) if context is None else context.get(_exited)
-        if exited is not None and len(given) > place:
-            given = (*given[:place], guard.of(given[place], exited), *given[place + 1 :])
-        elif exited is not None and keyword in named:
-            named[keyword] = guard.of(named[keyword], exited)
-        return method(*given, **named)
+        exited = _of_the_caller() if context is None else _of_the_callback(callback, context)
+        if exited is None or not callable(callback):  # what is none is left for the loop to refuse
+            return method(*given, **named)
+        guarded = guard.of(callback, exited)
+        if by_place:
+            return method(*given[:place], guarded, *given[place + 1 :], **named)
+        return method(*given, **{**named, keyword: guarded})
 
     return call
 
 
-def _passing_on_the_handler(method: Callable[..., object]) -> Callable[..., object]:
-    """Return `create_task` so that a task is its handler's also with a context of its own."""
+def _of_the_caller() -> Exited | None:
+    """Return that of the handler for which the code runs now."""
+    loop = asyncio._get_running_loop()
+    task = None if loop is None else asyncio.current_task(loop)
+    return getattr(task, "_devart_exited", None) or _exited.get(None)
 
-    def create_task(*given: Any, **named: Any) -> object:
-        context: Context | None = named.get("context")
-        if context is not None and _exited not in context and (exited := _exited.get(None)):
-            context.run(_exited.set, exited)
-        return method(*given, **named)
 
-    return create_task
+def _of_the_callback(callback: object, context: Context) -> Exited | None:
+    """Return that of the handler for which a callback is to run in this context.
+
+    An asyncio task is the handler's that starts it, whatever context it is given. That is noted on
+    the task, since others may share the context.
+    """
+    exited = context.get(_exited)
+    task = getattr(callback, "__self__", None)
+    if not isinstance(task, asyncio.Task):
+        return exited
+    if _is_new(task) and (starter := _of_the_caller()) is not exited:
+        task._devart_exited = starter  # type: ignore[attr-defined]
+    return getattr(task, "_devart_exited", None) or exited
+
+
+def _is_new(task: asyncio.Task[Any]) -> bool:
+    work = task.get_coro()
+    return inspect.iscoroutine(work) and inspect.getcoroutinestate(work) == inspect.CORO_CREATED
 
 
 class _Guarded(functools.partial[Any]):
@@ -138,12 +155,15 @@ class _Guarded(functools.partial[Any]):
 
     @classmethod
     def of(cls, callback: Any, exited: Exited) -> Any:
-        """Return the callback, guarded once; what is none is left for the loop to refuse."""
-        if not callable(callback):
-            return callback
+        """Return the callback, guarded once."""
         guarded = callback if isinstance(callback, cls) else cls(callback)
         guarded._exited = exited
         return guarded
+
+    @property
+    def __self__(self) -> object:
+        """By this asyncio's debug mode names the task whose step is slow."""
+        return self.func.__self__  # type: ignore[attr-defined]
 
     def __call__(self, /, *given: Any, **named: Any) -> Any:
         try:
@@ -153,6 +173,9 @@ class _Guarded(functools.partial[Any]):
                 raise
             with suppress(InvalidStateError):  # it is not the first
                 self._exited.set_exception(_in_place_of(end))
+            # Python's transport has let the exit pass, and would call its protocol again and again.
+            if isinstance(transport := getattr(self, "__self__", None), asyncio.BaseTransport):
+                transport.close()
             raise _in_place_of(end) from end
 
 
@@ -163,8 +186,16 @@ class _GuardedFactory(_Guarded):
         protocol = super().__call__(*given, **named)
         for name in _OF_A_PROTOCOL:
             with suppress(AttributeError):  # it has no such method, or has slots
-                setattr(protocol, name, _Guarded.of(getattr(protocol, name), self._exited))
+                setattr(protocol, name, _Guarded.of(_unpinned(protocol, name), self._exited))
         return protocol
+
+
+def _unpinned(protocol: object, name: str) -> object:
+    """Return the method so that it is looked up at each call: a protocol may change its class."""
+    method = getattr(protocol, name)
+    if not (inspect.ismethod(method) and method.__func__ is getattr(type(protocol), name, None)):
+        return method  # it is the protocol's own
+    return lambda *given, **named: getattr(type(protocol), name)(protocol, *given, **named)
 
 
 def _in_place_of(end: BaseException) -> TriedToExit:
