@@ -140,81 +140,13 @@ begin
 end
 $$;
 
--- Lowers the limits that people raised for a task, as far as the money is neither spent nor held,
--- and nobody has set them since. They are locked.
-create or replace function devart_private.take_back_raises(p_task_id uuid)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_raise devart_private.granted_raises;
-begin
-    for v_raise in
-        delete from devart_private.granted_raises r where r.task_id = p_task_id returning r.*
-    loop
-        perform devart_private.raise_limit(
-            v_raise.limit_id, -least(v_raise.raised_usd, l.raised_usd, l.room_usd))
-        from (
-            select b.window_id, b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd
-            from devart.budgets b where b.id = v_raise.limit_id
-            union all
-            select s.window_id, s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd
-            from devart.service_registry s where s.id = v_raise.limit_id
-        ) l (window_id, raised_usd, room_usd)
-        where l.window_id = v_raise.window_id and l.raised_usd > 0 and l.room_usd > 0;
-    end loop;
-end
-$$;
-
--- Takes back what people granted a task and no call has used: the holds, also that of a claim that
--- is over, and what limits were raised by.
-create or replace function devart_private.void_grants(p_task_id uuid)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_granted uuid[];
-    v_limits uuid[];
-begin
-    v_granted := array(
-        select h.id from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
-          and not h.dispatched and not devart_private.lease_keeps_hold(h)
-        order by h.id for no key update);
-    v_limits := array(
-        select r.limit_id from devart_private.granted_raises r where r.task_id = p_task_id
-        union
-        select unnest(h.service_id || h.budget_ids) from devart.holds h
-        where h.id = any (v_granted));
-    if v_limits <> '{}' then
-        perform devart_private.lock_budgets(v_limits, true);
-        perform devart_private.lock_services(v_limits, true);
-        perform devart_private.release_holds(v_granted, 'RELEASED');
-        perform devart_private.take_back_raises(p_task_id);
-    end if;
-end
-$$;
-
--- What was granted was for the life that the task had then, however it gets another.
-create or replace function devart_private.retried_tasks_after_insert()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if exists (select from devart_private.granted_raises r where r.task_id = new.task_id) then
-        perform devart_private.void_grants(new.task_id);
-    end if;
-    return null;
-end
-$$;
-
-create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
-    for each row execute function devart_private.retried_tasks_after_insert();
-
 -- An edit of what a task costs voids what people granted it, which was for another service or
 -- amount, and makes the question of a waiting one moot: it tries again, and asks again if need be.
 create or replace function devart_private.tasks_after_cost_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.void_grants(new.id);
+    perform devart_private.void_grants(array[new.id]);
     if new.status = 'AWAITING_APPROVAL'
         and exists (select from devart_private.budget_waits w where w.task_id = new.id) then
         perform devart_private.resume_task(new.id);

@@ -59,7 +59,7 @@ begin
             select t.status from devart.tasks t where t.id = dispatch_task.task_id));
     end if;
     -- People are asked for all of it again.
-    perform devart_private.void_grants(dispatch_task.task_id);
+    perform devart_private.release_grants(dispatch_task.task_id);
     return v_answer || jsonb_build_object(
         'task_status', 'AWAITING_APPROVAL',
         'approval_id', devart_private.park_task(

@@ -72,8 +72,9 @@ begin
     loop
         if v_raise.usd > 0 then
             perform devart_private.raise_limit(v_raise.id, v_raise.usd);
-            insert into devart_private.granted_raises (task_id, limit_id, window_id, raised_usd)
-            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd);
+            insert into devart_private.granted_raises (
+                task_id, limit_id, window_id, raised_usd, granted_usd)
+            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd, p_wait.needed_usd);
         end if;
     end loop;
 end

@@ -1,7 +1,6 @@
 //! People decide about tasks that wait for money.
 
 use anyhow::Result;
-use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
 use super::{approval_of, complete, decide};
@@ -307,8 +306,9 @@ async fn what_people_grant_a_task_raises_the_limit_of_this_window_only() -> Resu
     settle(&db.owner, hold, "500").await?;
     let (approval, _) = approval_of(&db, task).await?;
     assert_eq!(decide(&db, approval, "approve", None).await?, "APPROVED");
-    let limit =
-        async || -> Result<Option<Decimal>> { Ok(standing(&db.owner, id).await?.budget_usd) };
+    let limit = async || -> Result<Option<rust_decimal::Decimal>> {
+        Ok(standing(&db.owner, id).await?.budget_usd)
+    };
     assert_eq!(limit().await?, Some(usd("505")));
     // More for good is more in the next window, too.
     sqlx::query("select devart.increase_budget($1, 2)")
@@ -319,72 +319,6 @@ async fn what_people_grant_a_task_raises_the_limit_of_this_window_only() -> Resu
     end_window(&db.owner, id).await?;
     assert_eq!(reserve(&db.owner, id, "13").await?["admitted"], false);
     assert_eq!(limit().await?, Some(usd("12")));
-    audit(&db.owner).await;
-    Ok(())
-}
-
-#[tokio::test]
-async fn an_edit_and_a_retry_take_back_what_limits_were_raised_by() -> Result<()> {
-    let edit = "select devart.update_task(id, '{\"estimated_cost_usd\": 49}') from devart.tasks";
-    let retry = "select devart.cancel_task(id) from devart.tasks;
-                 select devart.retry_task(id) from devart.tasks";
-    let release = "select devart.release_task(id, devart_private.unseal_lease_token(lease_token))
-                   from devart.tasks";
-    for (is_claimed, change) in [
-        (false, edit.to_owned()),
-        (false, retry.to_owned()),
-        (true, format!("{release}; {edit}")),
-        (true, retry.to_owned()),
-    ] {
-        let db = Database::create().await?;
-        let agent = db.agent(&[]).await?;
-        let id = service(&db.owner, "model", "20").await?;
-        let task = costly_task(&db.owner, "t", id, "50").await?;
-        budget(&db.owner, "task", task, "10").await?;
-        claim_funded(&db.owner, agent.id, 1).await?;
-        decide(&db, approval_of(&db, task).await?.0, "approve", None).await?;
-        if is_claimed {
-            assert_eq!(claim_funded(&db.owner, agent.id, 1).await?.len(), 1);
-        }
-
-        run_sql(&mut db.session().await?, change.clone()).await?;
-        let limits: (Decimal, Decimal) = sqlx::query_as(
-            "select s.budget_usd::numeric, b.budget_usd::numeric
-             from devart.service_registry s, devart.budgets b",
-        )
-        .fetch_one(&db.owner)
-        .await?;
-        assert_eq!(limits, (usd("20"), usd("10")), "{change}");
-        assert!(claim_funded(&db.owner, agent.id, 1).await?.is_empty());
-        assert_eq!(status(&db.owner, task).await?, "AWAITING_APPROVAL");
-        audit(&db.owner).await;
-    }
-    Ok(())
-}
-
-#[tokio::test]
-async fn what_is_spent_or_granted_to_others_is_not_taken_back() -> Result<()> {
-    let db = Database::create().await?;
-    let agent = db.agent(&[]).await?;
-    let id = service(&db.owner, "model", "1").await?;
-    let first = costly_task(&db.owner, "first", id, "50").await?;
-    claim_funded(&db.owner, agent.id, 1).await?;
-    decide(&db, approval_of(&db, first).await?.0, "approve", None).await?;
-    let claimed = claim_funded(&db.owner, agent.id, 1).await?;
-    settle(&db.owner, claimed[0].hold_id.expect("a hold"), "30").await?;
-    let other = costly_task(&db.owner, "other", id, "25").await?;
-    claim_funded(&db.owner, agent.id, 1).await?;
-    decide(&db, approval_of(&db, other).await?.0, "approve", None).await?;
-
-    let retry =
-        format!("select devart.cancel_task('{first}'); select devart.retry_task('{first}')");
-    run_sql(&mut db.session().await?, retry).await?;
-    assert_eq!(standing(&db.owner, id).await?.budget_usd, Some(usd("55")));
-    let claimed = claim_funded(&db.owner, agent.id, 2).await?;
-    assert_eq!((claimed.len(), claimed[0].task_id), (1, other));
-    end_window(&db.owner, id).await?;
-    db.maintain().await?;
-    assert_eq!(standing(&db.owner, id).await?.budget_usd, Some(usd("1")));
     audit(&db.owner).await;
     Ok(())
 }

@@ -71,6 +71,7 @@ async fn an_edit_of_service_or_amount_voids_what_was_granted() -> Result<()> {
         ("both", "900"),
         ("amount", "900"),
         ("amount", "10"),
+        ("amount", "1"),
         ("service", "50"),
     ] {
         let granted = Granted::create().await?;
@@ -93,8 +94,8 @@ async fn an_edit_of_service_or_amount_voids_what_was_granted() -> Result<()> {
         let claimed = claim_funded(&db.owner, granted.agent.id, 1).await?;
         let held = standing(&db.owner, service_id).await?.held_usd;
         match (member, amount) {
-            // The limit was raised for 50, so 10 are there.
-            ("amount", "10") => assert_eq!((claimed.len(), held), (1, usd("10"))),
+            // What the limit was raised by is void, too.
+            ("amount", "1") => assert_eq!((claimed.len(), held), (1, usd("1"))),
             _ => {
                 assert!(claimed.is_empty(), "{member} {amount}");
                 assert_eq!(

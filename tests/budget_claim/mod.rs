@@ -6,6 +6,7 @@ mod funding;
 mod granted;
 mod questions;
 mod race;
+mod raises;
 mod release;
 mod waiting;
 

@@ -196,8 +196,11 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.create_task('too costly', service_id => '{service}', estimated_cost_usd => 5000)"),
     ("devart_agent", "select devart.complete_task(c.task_id, c.lease_token) from devart.claim_tasks(max_tasks => 10) c"),
     ("authenticated", "update devart.tasks set estimated_cost_usd = 4000 where title = 'too costly'"),
-    ("authenticated", "select devart.decide_approval(a.id, 'approve') from devart.approvals a
+    ("devart_agent", "select devart.claim_next_task()"),
+    ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a
         join devart.tasks t on t.id = a.subject_id where t.title = 'too costly' and a.status = 'PENDING'"),
+    ("authenticated", "select devart.cancel_task(id) from devart.tasks where title = 'too costly'"),
+    ("authenticated", "select devart.retry_task(id) from devart.tasks where title = 'too costly'"),
     ("service_role", "select devart_private.end_budget_wait(id) from devart.tasks where title = 'too costly'"),
     ("authenticated", "delete from devart.budgets"),
     // stops
