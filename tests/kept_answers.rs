@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::support::api::Api;
 use crate::support::budget::{
-    audit, hold_of, reserve_undispatched, reserve_with, service, service_with,
+    audit, hold_of, reserve_undispatched, reserve_with, service, service_with, standing, usd,
 };
 use crate::support::http::{Answer, Http, send};
 use crate::support::queue::{claim, create, expire_lease};
@@ -87,7 +87,8 @@ async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -
     create(&db.owner, json!({"title": "t"})).await?;
     let task = claim(&db.owner, agent.id).await?.expect("the task");
     let (task_id, lease) = (task.task_id, task.lease_token);
-    let call = json!({"service_id": id, "estimate_usd": 1, "task_id": task_id});
+    let call =
+        json!({"service_id": id, "estimate_usd": 1, "task_id": task_id, "lease_token": lease});
     let step = json!({"lease_token": lease, "effect": "once"});
     let begun = [
         ("/api/tasks/dispatch".to_owned(), call),
@@ -96,16 +97,23 @@ async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -
     for (path, body) in &begun {
         keyed_as(&work, path, path, body).await?.expect(200);
     }
+    // This names no lease, and so may be asked whenever the agent has the task.
+    let charges = format!("/api/services/{id}/charges");
+    let cost = json!({"amount_usd": 1, "task_id": task_id, "spent": false});
+    let charge = async || keyed(&work, &charges, cost.clone()).await;
+    charge().await?.expect(200);
     // At last the same agent has the task again.
-    for change in ["cancel", "retry"] {
+    for (change, status) in [("cancel", 409), ("retry", 200)] {
         let path = format!("/api/tasks/{task_id}/{change}");
         people.post(&path, json!({})).await?.expect(200);
         claim(&db.owner, agent.id).await?;
+        charge().await?.expect(status);
         for (path, body) in &begun {
             let again = keyed_as(&work, path, path, body).await?;
             assert_eq!(again.problem(409), "lease_lost", "{path} after {change}");
         }
     }
+    assert_eq!(standing(&db.owner, id).await?.spent_usd, usd("1"));
     Ok(())
 }
 

@@ -22,22 +22,25 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
--- The lease that a task is worked on under, sealed; null when nobody has it.
-create or replace function devart_private.lease_of(p_task_id uuid)
-returns uuid language sql stable
+-- Who has a task in hand, and under which lease (sealed); null when nobody has.
+create or replace function devart_private.hand_of(p_task_id uuid)
+returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.lease_token from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
+    select jsonb_build_object('agent_id', t.agent_id, 'lease', t.lease_token)
+    from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
 $$;
+
+drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
 -- something begin (a call, a step that is for once) is given only while that may begin, and to an
--- agent only while it has the lease that it was for.
+-- agent only while it has the task that it was for; if the request names a lease, under that one.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
 -- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease is
 -- lost.
 create or replace function devart_private.begin_idempotent(
-    principal text, key text, request_hash bytea
+    principal text, key text, request_hash bytea, names_lease boolean default false
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -60,11 +63,12 @@ begin
         raise exception 'only who may ask gets the answer' using errcode = '42501';
     end if;
     if v_kept.app_role is null and exists (
-        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, lease uuid)
-        where w.lease is not null and w.lease is distinct from devart_private.lease_of(w.task_id)
+        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, hand jsonb)
+        where w.hand is not null and not coalesce(devart_private.hand_of(w.task_id)
+            @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of the task', '55P03');
+            'task_id', 'names a task whose lease is lost', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,
@@ -92,7 +96,7 @@ begin
     set status = finish_idempotent.status, body = finish_idempotent.body,
         begun = case when finish_idempotent.status < 300 then (
             select jsonb_agg(distinct to_jsonb(w)
-                || jsonb_build_object('lease', devart_private.lease_of(w.task_id)))
+                || jsonb_build_object('hand', devart_private.hand_of(w.task_id)))
             from devart_private.begun_work() w) end
     where i.principal = finish_idempotent.principal and i.key = finish_idempotent.key;
 end

@@ -217,7 +217,7 @@ grant execute on function
     devart_private.agent_may_listen(uuid), devart_private.agent_may_take_from(uuid, text),
     devart_private.exchange_sandbox_token(text, text),
     devart_private.receive_github_delivery(text, text, jsonb, text),
-    devart_private.begin_idempotent(text, text, bytea),
+    devart_private.begin_idempotent(text, text, bytea, boolean),
     devart_private.finish_idempotent(text, text, int, jsonb),
     devart_private.maintain(), devart_private.is_ready(),
     devart_private.readiness(text[]), devart_private.can_grow(),

@@ -10,13 +10,20 @@ use sqlx::types::Json;
 use crate::error::{ApiError, ApiResult};
 
 const BEGIN: &str = "
-    select devart_private.begin_idempotent($1, $2, $3)
-    from set_config('request.jwt.claims', $4, true)";
+    select devart_private.begin_idempotent($1, $2, $3, $4)
+    from set_config('request.jwt.claims', $5, true)";
 const MAY_ASK: &str = "
     select coalesce(devart.my_user_id(), devart.my_account_id(), devart.my_agent_id(),
                     devart.my_task_id()) is not null";
 
 const UNIQUE_VIOLATION: &str = "23505";
+
+/// What is asked under a key.
+pub struct Request {
+    /// Tells a repeated request from another one.
+    pub hash: [u8; 32],
+    pub names_lease: bool,
+}
 
 #[derive(Deserialize)]
 struct Kept {
@@ -35,12 +42,13 @@ pub async fn begin(
     caller: &Caller,
     principal: &str,
     key: &str,
-    request_hash: &[u8; 32],
+    request: &Request,
 ) -> ApiResult<Option<(StatusCode, Value)>> {
     let kept: Option<Json<Kept>> = sqlx::query_scalar(BEGIN)
         .bind(principal)
         .bind(key)
-        .bind(&request_hash[..])
+        .bind(&request.hash[..])
+        .bind(request.names_lease)
         .bind(caller.claims())
         .fetch_one(db)
         .await

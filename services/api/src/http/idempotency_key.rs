@@ -3,20 +3,22 @@
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 use devart_kit::db::{self, Transaction};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use sha2::{Digest, Sha256};
 
 use super::reply::Reply;
 use crate::auth::Session;
-use crate::data::idempotency;
+use crate::data::idempotency::{self, Request};
 use crate::error::{ApiError, ApiResult};
 
 const IDEMPOTENCY_KEY: &str = "idempotency-key";
 const KEY_MAX_CHARS: usize = 200;
 
-/// A key, and what tells a repeated request from another one under the same key.
+/// A key, and what is asked under it.
 pub struct IdempotencyKey {
     key: String,
-    request_hash: [u8; 32],
+    request: Request,
 }
 
 /// Whether the change is still to be done.
@@ -43,11 +45,14 @@ impl IdempotencyKey {
     pub fn of(headers: &HeaderMap, target: &str, body: &[u8]) -> ApiResult<Option<Self>> {
         let keyed = idempotency_key(headers)?.map(|key| Self {
             key,
-            request_hash: Sha256::new()
-                .chain_update(target)
-                .chain_update(body)
-                .finalize()
-                .into(),
+            request: Request {
+                hash: Sha256::new()
+                    .chain_update(target)
+                    .chain_update(body)
+                    .finalize()
+                    .into(),
+                names_lease: names_lease(body),
+            },
         });
         Ok(keyed)
     }
@@ -70,7 +75,7 @@ impl IdempotencyKey {
             &session.caller,
             &principal,
             &self.key,
-            &self.request_hash,
+            &self.request,
         );
         if let Some((status, body)) = kept.await? {
             idempotency::require_may_ask(&mut transaction, &session.caller).await?;
@@ -104,6 +109,14 @@ impl Reserved {
         self.transaction.commit().await?;
         Ok(reply.into_response())
     }
+}
+
+fn names_lease(body: &[u8]) -> bool {
+    #[derive(Deserialize)]
+    struct Body {
+        lease_token: Option<IgnoredAny>,
+    }
+    serde_json::from_slice(body).is_ok_and(|body: Body| body.lease_token.is_some())
 }
 
 /// The request's Idempotency-Key, if it has one.
