@@ -171,8 +171,7 @@ declare
     v_problem text;
     v_task record;
     v_ids uuid[];
-    v_place int := 1;
-    v_tries_left int := 5;
+    v_deadlocks int := 0;
 begin
     if jsonb_typeof(create_tasks.tasks) is distinct from 'array'
        or jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (@.type() != "object")') then
@@ -216,10 +215,10 @@ begin
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
                         idempotency_key text, traceparent text, timeout_seconds int
-                    )) with ordinality r order by r.ordinality <> v_place, r.ordinality
+                    )) with ordinality r
+                    order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
-                    v_place := v_task.ordinality;
-                    v_ids[v_place] := (select c.id from devart.create_task(
+                    v_ids[v_task.ordinality] := (select c.id from devart.create_task(
                         v_task.title, v_task.description, v_task.priority, v_task.payload,
                         v_task.parent_task_id, v_task.service_id, v_task.required_capabilities,
                         v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
@@ -228,11 +227,11 @@ begin
                         timeout_seconds => v_task.timeout_seconds) c);
                 end loop;
                 exit;
-            -- Another batch has the same keys in another order. This one gives way and begins
-            -- with the key that it waited for, so as to wait for the other with nothing in hand.
+            -- Another batch has the same keys in another order. This one gives way and goes by
+            -- the keys from now on, as all do that gave way: they do not meet again.
             exception when deadlock_detected then
-                v_tries_left := v_tries_left - 1;
-                if v_tries_left = 0 then
+                v_deadlocks := v_deadlocks + 1;
+                if v_deadlocks = 20 then
                     raise;
                 end if;
             end;
