@@ -5389,12 +5389,18 @@ create table devart_private.granted_raises (
     -- A service or a budgets row, and the window in which it was raised.
     limit_id uuid not null,
     window_id uuid not null,
-    raised_usd devart.window_usd not null
+    raised_usd devart.window_usd not null,
+    -- What the task was to have then, with the room that there was.
+    granted_usd devart.window_usd not null,
+    granted_at timestamptz not null default now(),
+    -- From a retry until its commit.
+    is_void boolean not null default false
 );
+create index granted_raises_void_idx on devart_private.granted_raises (task_id) where is_void;
 create index granted_raises_task_idx on devart_private.granted_raises (task_id);
 alter table devart_private.granted_raises enable row level security;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0488_granted_raises.sql', '2d3d5235f86029f9f354ca19269e44b3c398c25a01b1604f0ea8133039bc43d3');
+insert into devart_private.migrations (name, sha256) values ('0488_granted_raises.sql', 'a27504f5e5b4ad0f777d1e20a4a6c3455d6fc1f82699005e80d30f832487b2ef');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -7739,22 +7745,25 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
--- The lease that a task is worked on under, sealed; null when nobody has it.
-create or replace function devart_private.lease_of(p_task_id uuid)
-returns uuid language sql stable
+-- Who has a task in hand, and under which lease (sealed); null when nobody has.
+create or replace function devart_private.hand_of(p_task_id uuid)
+returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.lease_token from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
+    select jsonb_build_object('agent_id', t.agent_id, 'lease', t.lease_token)
+    from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
 $$;
+
+drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
 -- something begin (a call, a step that is for once) is given only while that may begin, and to an
--- agent only while it has the lease that it was for.
+-- agent only while it has the task that it was for; if the request names a lease, under that one.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
 -- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease is
 -- lost.
 create or replace function devart_private.begin_idempotent(
-    principal text, key text, request_hash bytea
+    principal text, key text, request_hash bytea, names_lease boolean default false
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -7777,11 +7786,12 @@ begin
         raise exception 'only who may ask gets the answer' using errcode = '42501';
     end if;
     if v_kept.app_role is null and exists (
-        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, lease uuid)
-        where w.lease is not null and w.lease is distinct from devart_private.lease_of(w.task_id)
+        select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, hand jsonb)
+        where w.hand is not null and not coalesce(devart_private.hand_of(w.task_id)
+            @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of the task', '55P03');
+            'task_id', 'names a task whose lease is lost', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,
@@ -7809,7 +7819,7 @@ begin
     set status = finish_idempotent.status, body = finish_idempotent.body,
         begun = case when finish_idempotent.status < 300 then (
             select jsonb_agg(distinct to_jsonb(w)
-                || jsonb_build_object('lease', devart_private.lease_of(w.task_id)))
+                || jsonb_build_object('hand', devart_private.hand_of(w.task_id)))
             from devart_private.begun_work() w) end
     where i.principal = finish_idempotent.principal and i.key = finish_idempotent.key;
 end
@@ -9737,8 +9747,7 @@ declare
     v_problem text;
     v_task record;
     v_ids uuid[];
-    v_place int := 1;
-    v_tries_left int := 5;
+    v_deadlocks int := 0;
 begin
     if jsonb_typeof(create_tasks.tasks) is distinct from 'array'
        or jsonb_path_exists(create_tasks.tasks, 'strict $[*] ? (@.type() != "object")') then
@@ -9782,10 +9791,10 @@ begin
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
                         idempotency_key text, traceparent text, timeout_seconds int
-                    )) with ordinality r order by r.ordinality <> v_place, r.ordinality
+                    )) with ordinality r
+                    order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
-                    v_place := v_task.ordinality;
-                    v_ids[v_place] := (select c.id from devart.create_task(
+                    v_ids[v_task.ordinality] := (select c.id from devart.create_task(
                         v_task.title, v_task.description, v_task.priority, v_task.payload,
                         v_task.parent_task_id, v_task.service_id, v_task.required_capabilities,
                         v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
@@ -9794,11 +9803,11 @@ begin
                         timeout_seconds => v_task.timeout_seconds) c);
                 end loop;
                 exit;
-            -- Another batch has the same keys in another order. This one gives way and begins
-            -- with the key that it waited for, so as to wait for the other with nothing in hand.
+            -- Another batch has the same keys in another order. This one gives way and goes by
+            -- the keys from now on, as all do that gave way: they do not meet again.
             exception when deadlock_detected then
-                v_tries_left := v_tries_left - 1;
-                if v_tries_left = 0 then
+                v_deadlocks := v_deadlocks + 1;
+                if v_deadlocks = 20 then
                     raise;
                 end if;
             end;
@@ -15222,81 +15231,13 @@ begin
 end
 $$;
 
--- Lowers the limits that people raised for a task, as far as the money is neither spent nor held,
--- and nobody has set them since. They are locked.
-create or replace function devart_private.take_back_raises(p_task_id uuid)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_raise devart_private.granted_raises;
-begin
-    for v_raise in
-        delete from devart_private.granted_raises r where r.task_id = p_task_id returning r.*
-    loop
-        perform devart_private.raise_limit(
-            v_raise.limit_id, -least(v_raise.raised_usd, l.raised_usd, l.room_usd))
-        from (
-            select b.window_id, b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd
-            from devart.budgets b where b.id = v_raise.limit_id
-            union all
-            select s.window_id, s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd
-            from devart.service_registry s where s.id = v_raise.limit_id
-        ) l (window_id, raised_usd, room_usd)
-        where l.window_id = v_raise.window_id and l.raised_usd > 0 and l.room_usd > 0;
-    end loop;
-end
-$$;
-
--- Takes back what people granted a task and no call has used: the holds, also that of a claim that
--- is over, and what limits were raised by.
-create or replace function devart_private.void_grants(p_task_id uuid)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_granted uuid[];
-    v_limits uuid[];
-begin
-    v_granted := array(
-        select h.id from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
-          and not h.dispatched and not devart_private.lease_keeps_hold(h)
-        order by h.id for no key update);
-    v_limits := array(
-        select r.limit_id from devart_private.granted_raises r where r.task_id = p_task_id
-        union
-        select unnest(h.service_id || h.budget_ids) from devart.holds h
-        where h.id = any (v_granted));
-    if v_limits <> '{}' then
-        perform devart_private.lock_budgets(v_limits, true);
-        perform devart_private.lock_services(v_limits, true);
-        perform devart_private.release_holds(v_granted, 'RELEASED');
-        perform devart_private.take_back_raises(p_task_id);
-    end if;
-end
-$$;
-
--- What was granted was for the life that the task had then, however it gets another.
-create or replace function devart_private.retried_tasks_after_insert()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if exists (select from devart_private.granted_raises r where r.task_id = new.task_id) then
-        perform devart_private.void_grants(new.task_id);
-    end if;
-    return null;
-end
-$$;
-
-create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
-    for each row execute function devart_private.retried_tasks_after_insert();
-
 -- An edit of what a task costs voids what people granted it, which was for another service or
 -- amount, and makes the question of a waiting one moot: it tries again, and asks again if need be.
 create or replace function devart_private.tasks_after_cost_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.void_grants(new.id);
+    perform devart_private.void_grants(array[new.id]);
     if new.status = 'AWAITING_APPROVAL'
         and exists (select from devart_private.budget_waits w where w.task_id = new.id) then
         perform devart_private.resume_task(new.id);
@@ -15486,6 +15427,139 @@ create constraint trigger budgets_wake
 reset role;
 commit;
 
+-- ---- sql/idempotent/352_money_grants.sql ----
+
+begin;
+-- What people granted a task (431_approval_budget.sql) is taken back: its holds, and what limits
+-- were raised by.
+
+drop function if exists devart_private.void_grants(uuid);
+
+-- Gives back what people granted a task and no claim has taken up. Limits stay as they are.
+create or replace function devart_private.release_grants(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_granted uuid[];
+begin
+    v_granted := array(
+        select h.id from devart.holds h
+        where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
+          and h.attempt is null and not h.dispatched
+        order by h.id for no key update);
+    if v_granted <> '{}' then
+        perform devart_private.release_holds(v_granted, 'RELEASED');
+    end if;
+end
+$$;
+
+-- What a task has spent in the window of a limit since then, or holds there.
+create or replace function devart_private.used_by_task(
+    p_task_id uuid, p_window_id uuid, p_since timestamptz
+)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(sum(u.amount_usd), 0) from (
+        select c.amount_usd from devart.charges c
+        where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
+          and c.created_at >= p_since and p_window_id = any (c.window_id || c.budget_window_ids)
+        union all
+        select h.amount_usd from devart.holds h
+        where h.task_id = p_task_id and h.status = 'HELD'
+          and p_window_id = any (h.window_id || h.budget_window_ids)) u
+$$;
+
+-- Lowers the limits that were raised for these tasks by what they have left unused, as far as
+-- nobody else has taken that, or set the limit since. The limits are locked.
+create or replace function devart_private.take_back_raises(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_raise record;
+begin
+    for v_raise in
+        with gone as (
+            delete from devart_private.granted_raises r where r.task_id = any (p_task_ids)
+            returning r.*)
+        select r.limit_id, r.window_id, least(sum(r.raised_usd), sum(r.granted_usd)
+            - devart_private.used_by_task(r.task_id, r.window_id, min(r.granted_at))) as unused_usd
+        from gone r group by r.task_id, r.limit_id, r.window_id
+    loop
+        perform devart_private.raise_limit(v_raise.limit_id, -least(v_raise.unused_usd, l.usd))
+        from (
+            select b.window_id, least(b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd)
+            from devart.budgets b where b.id = v_raise.limit_id
+            union all
+            select s.window_id, least(s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd)
+            from devart.service_registry s where s.id = v_raise.limit_id
+        ) l (window_id, usd)
+        where l.window_id = v_raise.window_id and least(v_raise.unused_usd, l.usd) > 0;
+    end loop;
+end
+$$;
+
+-- Takes back all that people granted these tasks and no call has used, also the hold of a claim
+-- that is over.
+create or replace function devart_private.void_grants(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_holds uuid[];
+    v_limits uuid[];
+begin
+    v_holds := array(
+        select h.id from devart.holds h
+        where h.task_id = any (p_task_ids) and h.status = 'HELD' and h.follows_lease
+          and not h.dispatched and not devart_private.lease_keeps_hold(h)
+        order by h.id for no key update);
+    v_limits := array(
+        select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)
+        union
+        select unnest(h.service_id || h.budget_ids) from devart.holds h where h.id = any (v_holds));
+    if v_limits <> '{}' then
+        perform devart_private.lock_budgets(v_limits, true);
+        perform devart_private.lock_services(v_limits, true);
+        perform devart_private.release_holds(v_holds, 'RELEASED');
+        perform devart_private.take_back_raises(p_task_ids);
+    end if;
+end
+$$;
+
+-- What was granted was for the life that the task had then, however it gets another.
+create or replace function devart_private.retried_tasks_after_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart_private.granted_raises r set is_void = true where r.task_id = new.task_id;
+    return null;
+end
+$$;
+
+create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
+    for each row execute function devart_private.retried_tasks_after_insert();
+
+-- At the commit, and for all of its tasks at once: who retries many locks their limits in order,
+-- and for a moment only.
+create or replace function devart_private.granted_raises_after_void()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from devart_private.granted_raises r where r.id = new.id) then
+        perform devart_private.void_grants(array(
+            select r.task_id from devart_private.granted_raises r where r.is_void));
+    end if;
+    return null;
+end
+$$;
+
+drop trigger if exists granted_raises_after_void on devart_private.granted_raises;
+create constraint trigger granted_raises_after_void
+    after update of is_void on devart_private.granted_raises deferrable initially deferred
+    for each row execute function devart_private.granted_raises_after_void();
+reset role;
+commit;
+
 -- ---- sql/idempotent/355_money_dispatch.sql ----
 
 begin;
@@ -15550,7 +15624,7 @@ begin
             select t.status from devart.tasks t where t.id = dispatch_task.task_id));
     end if;
     -- People are asked for all of it again.
-    perform devart_private.void_grants(dispatch_task.task_id);
+    perform devart_private.release_grants(dispatch_task.task_id);
     return v_answer || jsonb_build_object(
         'task_status', 'AWAITING_APPROVAL',
         'approval_id', devart_private.park_task(
@@ -20724,8 +20798,9 @@ begin
     loop
         if v_raise.usd > 0 then
             perform devart_private.raise_limit(v_raise.id, v_raise.usd);
-            insert into devart_private.granted_raises (task_id, limit_id, window_id, raised_usd)
-            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd);
+            insert into devart_private.granted_raises (
+                task_id, limit_id, window_id, raised_usd, granted_usd)
+            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd, p_wait.needed_usd);
         end if;
     end loop;
 end
@@ -32494,7 +32569,7 @@ grant execute on function
     devart_private.agent_may_listen(uuid), devart_private.agent_may_take_from(uuid, text),
     devart_private.exchange_sandbox_token(text, text),
     devart_private.receive_github_delivery(text, text, jsonb, text),
-    devart_private.begin_idempotent(text, text, bytea),
+    devart_private.begin_idempotent(text, text, bytea, boolean),
     devart_private.finish_idempotent(text, text, int, jsonb),
     devart_private.maintain(), devart_private.is_ready(),
     devart_private.readiness(text[]), devart_private.can_grow(),
