@@ -34,6 +34,8 @@ suites! {
         "sdk" ["tests/test_access.py", "tests/test_claim.py", "tests/test_create.py", "tests/test_report.py"]
     the_sdk_works_until_it_is_told_to_stop:
         "sdk" ["tests/test_handler.py", "tests/test_run.py", "tests/test_signals.py"]
+    the_sdk_lets_no_exit_of_a_handler_end_the_loop:
+        "sdk" ["tests/test_exits.py", "tests/test_signal_exits.py"]
     the_sdk_keeps_leases_by_heartbeats:
         "sdk" ["tests/test_heartbeat.py"]
     the_sdk_asks_again_for_lost_answers:
