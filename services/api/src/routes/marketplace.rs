@@ -48,7 +48,7 @@ async fn search(
     UrlQuery(filter): UrlQuery<ItemFilter>,
 ) -> ApiResult<Json<Page<Found>>> {
     let limit = Limit::new(filter.limit)?;
-    // An order by use counts the uses of every item.
+    // An order by use counts the uses of all that is installed.
     let is_search = filter.q.is_some() || filter.sort == Some(ItemOrder::Use);
     let (_turn, mut db) = match is_search {
         true => session
