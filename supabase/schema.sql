@@ -7760,8 +7760,8 @@ drop function if exists devart_private.begin_idempotent(text, text, bytea);
 -- something begin (a call, a step that is for once) is given only while that may begin, and to an
 -- agent only while it has the task that it was for; if the request names a lease, under that one.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
--- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease is
--- lost.
+-- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease
+-- is lost.
 create or replace function devart_private.begin_idempotent(
     principal text, key text, request_hash bytea, names_lease boolean default false
 )
