@@ -1,7 +1,17 @@
 -- What people granted a task (431_approval_budget.sql) is taken back: its holds, and what limits
--- were raised by.
+-- were raised by (353_money_raises.sql).
 
 drop function if exists devart_private.void_grants(uuid);
+
+-- The holds of claims and grants of these tasks that no call has used and no lease keeps, locked.
+create or replace function devart_private.lock_unused_holds(p_task_ids uuid[])
+returns setof devart.holds language sql
+set search_path = pg_catalog, pg_temp as $$
+    select h.* from devart.holds h
+    where h.task_id = any (p_task_ids) and h.status = 'HELD' and h.follows_lease
+      and not h.dispatched and not devart_private.lease_keeps_hold(h)
+    order by h.id for no key update
+$$;
 
 -- Gives back what people granted a task and no claim has taken up. Limits stay as they are.
 create or replace function devart_private.release_grants(p_task_id uuid)
@@ -11,58 +21,11 @@ declare
     v_granted uuid[];
 begin
     v_granted := array(
-        select h.id from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
-          and h.attempt is null and not h.dispatched
-        order by h.id for no key update);
+        select h.id from devart_private.lock_unused_holds(array[p_task_id]) h
+        where h.attempt is null);
     if v_granted <> '{}' then
         perform devart_private.release_holds(v_granted, 'RELEASED');
     end if;
-end
-$$;
-
--- What a task has spent in the window of a limit since then, or holds there.
-create or replace function devart_private.used_by_task(
-    p_task_id uuid, p_window_id uuid, p_since timestamptz
-)
-returns numeric language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(sum(u.amount_usd), 0) from (
-        select c.amount_usd from devart.charges c
-        where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
-          and c.created_at >= p_since and p_window_id = any (c.window_id || c.budget_window_ids)
-        union all
-        select h.amount_usd from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD'
-          and p_window_id = any (h.window_id || h.budget_window_ids)) u
-$$;
-
--- Lowers the limits that were raised for these tasks by what they have left unused, as far as
--- nobody else has taken that, or set the limit since. The limits are locked.
-create or replace function devart_private.take_back_raises(p_task_ids uuid[])
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_raise record;
-begin
-    for v_raise in
-        with gone as (
-            delete from devart_private.granted_raises r where r.task_id = any (p_task_ids)
-            returning r.*)
-        select r.limit_id, r.window_id, least(sum(r.raised_usd), sum(r.granted_usd)
-            - devart_private.used_by_task(r.task_id, r.window_id, min(r.granted_at))) as unused_usd
-        from gone r group by r.task_id, r.limit_id, r.window_id
-    loop
-        perform devart_private.raise_limit(v_raise.limit_id, -least(v_raise.unused_usd, l.usd))
-        from (
-            select b.window_id, least(b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd)
-            from devart.budgets b where b.id = v_raise.limit_id
-            union all
-            select s.window_id, least(s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd)
-            from devart.service_registry s where s.id = v_raise.limit_id
-        ) l (window_id, usd)
-        where l.window_id = v_raise.window_id and least(v_raise.unused_usd, l.usd) > 0;
-    end loop;
 end
 $$;
 
@@ -75,11 +38,7 @@ declare
     v_holds uuid[];
     v_limits uuid[];
 begin
-    v_holds := array(
-        select h.id from devart.holds h
-        where h.task_id = any (p_task_ids) and h.status = 'HELD' and h.follows_lease
-          and not h.dispatched and not devart_private.lease_keeps_hold(h)
-        order by h.id for no key update);
+    v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
         select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)
         union

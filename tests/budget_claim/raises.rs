@@ -2,11 +2,13 @@
 
 use anyhow::Result;
 use rust_decimal::Decimal;
+use rust_decimal::prelude::ToPrimitive;
 use uuid::Uuid;
 
 use super::{approval_of, decide};
 use crate::support::budget::{
-    audit, budget, claim_funded, costly_task, end_window, service, settle, standing, usd,
+    audit, budget, charge, claim_funded, correct, costly_task, end_window, hold_of,
+    mark_dispatched, release, reserve, service, settle, standing, usd,
 };
 use crate::support::queue::status;
 use crate::support::{Database, run_sql};
@@ -16,6 +18,13 @@ async fn approve_what_is_refused(db: &Database, agent: Uuid, task: Uuid) -> Resu
     let (approval, _) = approval_of(db, task).await?;
     assert_eq!(decide(db, approval, "approve", None).await?, "APPROVED");
     Ok(())
+}
+
+/// Of the one service and the one budget.
+async fn limits(db: &Database) -> Result<(Decimal, Decimal)> {
+    let query = "select s.budget_usd::numeric, b.budget_usd::numeric
+                 from devart.service_registry s, devart.budgets b";
+    Ok(sqlx::query_as(query).fetch_one(&db.owner).await?)
 }
 
 #[tokio::test]
@@ -42,13 +51,7 @@ async fn an_edit_and_a_retry_take_back_what_limits_were_raised_by() -> Result<()
         }
 
         run_sql(&mut db.session().await?, change.clone()).await?;
-        let limits: (Decimal, Decimal) = sqlx::query_as(
-            "select s.budget_usd::numeric, b.budget_usd::numeric
-             from devart.service_registry s, devart.budgets b",
-        )
-        .fetch_one(&db.owner)
-        .await?;
-        assert_eq!(limits, (usd("20"), usd("10")), "{change}");
+        assert_eq!(limits(&db).await?, (usd("20"), usd("10")), "{change}");
         assert!(claim_funded(&db.owner, agent.id, 1).await?.is_empty());
         assert_eq!(status(&db.owner, task).await?, "AWAITING_APPROVAL");
         audit(&db.owner).await;
@@ -145,5 +148,166 @@ async fn who_retries_many_tasks_locks_no_limit_before_the_commit() -> Result<()>
         .fetch_one(&db.owner)
         .await?;
     assert_eq!(limits, usd("20"));
+    Ok(())
+}
+
+/// A task of 50 USD, which people granted at limits of 20 and 10.
+struct Granted {
+    db: Database,
+    agent: Uuid,
+    service: Uuid,
+    task: Uuid,
+}
+
+impl Granted {
+    async fn new() -> Result<Self> {
+        let db = Database::create().await?;
+        let agent = db.agent(&[]).await?.id;
+        let service = service(&db.owner, "model", "20").await?;
+        let task = costly_task(&db.owner, "t", service, "50").await?;
+        budget(&db.owner, "task", task, "10").await?;
+        approve_what_is_refused(&db, agent, task).await?;
+        Ok(Self {
+            db,
+            agent,
+            service,
+            task,
+        })
+    }
+
+    /// Claims the task and makes its call; gives the hold.
+    async fn call(&self) -> Result<Uuid> {
+        let claimed = claim_funded(&self.db.owner, self.agent, 1).await?;
+        let hold = claimed[0].hold_id.expect("a hold");
+        mark_dispatched(&self.db.owner, hold).await?;
+        Ok(hold)
+    }
+
+    async fn run(&self, function: &str) -> Result<()> {
+        let call = format!("select devart.{function}('{}')", self.task);
+        run_sql(&mut self.db.session().await?, call).await?;
+        Ok(())
+    }
+
+    async fn cancel_and_retry(&self) -> Result<()> {
+        self.run("cancel_task").await?;
+        self.run("retry_task").await
+    }
+
+    async fn assert_asks_anew(&self, service_usd: &str, task_usd: &str) -> Result<()> {
+        assert_eq!(limits(&self.db).await?, (usd(service_usd), usd(task_usd)));
+        let claimed = claim_funded(&self.db.owner, self.agent, 1).await?;
+        assert!(claimed.is_empty());
+        let status = status(&self.db.owner, self.task).await?;
+        assert_eq!(status, "AWAITING_APPROVAL");
+        audit(&self.db.owner).await;
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn what_a_call_gives_back_after_the_retry_is_taken_back_then() -> Result<()> {
+    for (cost, service_usd, task_usd) in [("0", "20", "10"), ("30", "30", "30")] {
+        for way in ["settled", "presumed", "corrected"] {
+            let granted = Granted::new().await?;
+            let (owner, hold) = (&granted.db.owner, granted.call().await?);
+            granted.run("cancel_task").await?;
+            if way != "settled" {
+                granted.db.maintain().await?;
+            }
+            granted.run("retry_task").await?;
+
+            let answer = match way {
+                "corrected" => correct(owner, hold, cost).await?,
+                _ => settle(owner, hold, cost).await?,
+            };
+            let left = (usd(service_usd) - usd(cost)).to_f64();
+            assert_eq!(answer["remaining_usd"].as_f64(), left, "{way}");
+            granted.assert_asks_anew(service_usd, task_usd).await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_release_after_the_retry_wakes_no_task_that_asks() -> Result<()> {
+    let granted = Granted::new().await?;
+    let hold = granted.call().await?;
+    granted.cancel_and_retry().await?;
+    granted.assert_asks_anew("50", "50").await?;
+
+    release(&granted.db.owner, hold).await?;
+    let status = status(&granted.db.owner, granted.task).await?;
+    assert_eq!(status, "AWAITING_APPROVAL");
+    granted.assert_asks_anew("20", "10").await
+}
+
+#[tokio::test]
+async fn the_open_call_of_an_earlier_life_is_no_use_of_the_next_grant() -> Result<()> {
+    let granted = Granted::new().await?;
+    let hold = granted.call().await?;
+    granted.cancel_and_retry().await?;
+    approve_what_is_refused(&granted.db, granted.agent, granted.task).await?;
+    settle(&granted.db.owner, hold, "30").await?;
+    assert_eq!(limits(&granted.db).await?, (usd("80"), usd("80")));
+
+    granted.cancel_and_retry().await?;
+    granted.assert_asks_anew("30", "30").await
+}
+
+#[tokio::test]
+async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Result<()> {
+    let granted = Granted::new().await?;
+    let owner = &granted.db.owner;
+    granted.run("cancel_task").await?;
+    granted.db.maintain().await?;
+    let other = hold_of(&reserve(owner, granted.service, "50").await?);
+    granted.run("retry_task").await?;
+
+    settle(owner, other, "0").await?;
+    granted.assert_asks_anew("20", "10").await
+}
+
+#[tokio::test]
+async fn money_that_is_added_later_does_not_pay_for_a_void_raise() -> Result<()> {
+    let granted = Granted::new().await?;
+    let (owner, id) = (&granted.db.owner, granted.service);
+    granted.run("cancel_task").await?;
+    granted.db.maintain().await?;
+    charge(owner, id, "50", None).await?;
+    granted.run("retry_task").await?;
+
+    let more = format!("select devart.increase_budget('{id}', 40)");
+    run_sql(&mut granted.db.session().await?, more).await?;
+    settle(owner, hold_of(&reserve(owner, id, "40").await?), "0").await?;
+    assert_eq!(standing(owner, id).await?.budget_usd, Some(usd("90")));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_void_raise_ends_with_its_window() -> Result<()> {
+    let granted = Granted::new().await?;
+    let (owner, hold) = (&granted.db.owner, granted.call().await?);
+    granted.cancel_and_retry().await?;
+    end_window(owner, granted.service).await?;
+    approve_what_is_refused(&granted.db, granted.agent, granted.task).await?;
+
+    settle(owner, hold, "0").await?;
+    assert_eq!(limits(&granted.db).await?, (usd("50"), usd("60")));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_settlement_that_cannot_see_the_retry_has_to_be_made_again() -> Result<()> {
+    let granted = Granted::new().await?;
+    let hold = granted.call().await?;
+    granted.run("cancel_task").await?;
+    let mut settler = granted.db.session().await?;
+    let begin = "begin isolation level repeatable read; select 1";
+    run_sql(&mut settler, begin.to_owned()).await?;
+    granted.run("retry_task").await?;
+
+    let error = settle(&mut settler, hold, "0").await.expect_err("refused");
+    assert!(error.to_string().contains("could not serialize"), "{error}");
     Ok(())
 }

@@ -58,6 +58,13 @@ statement!(
     [UUIDOID]
 );
 statement!(
+    TAKE_BACK,
+    "select devart_private.take_back_returned(
+         h.window_id || h.budget_window_ids, h.task_id, h.created_at, $2)
+     from devart.holds h where h.id = $1",
+    [UUIDOID, NUMERICOID]
+);
+statement!(
     PRESUMED_ROW,
     "select c.id from devart.charges c where c.hold_id = $1 and c.kind = 'settle'",
     [UUIDOID]
@@ -225,40 +232,77 @@ impl Standing {
     }
 }
 
+/// What the settlement met at a limit whose window is open.
+struct Met {
+    /// People must be told.
+    is_reached: bool,
+    /// People have raised it for a task.
+    is_raised: bool,
+}
+
+impl Met {
+    /// The last columns of settle_budgets.sql and settle_service.sql.
+    fn read(columns: &mut RowReader) -> Self {
+        Met {
+            is_reached: columns.required(),
+            is_raised: columns.required(),
+        }
+    }
+}
+
 impl Settling<'_> {
     /// Budgets first, then the service, then closed windows: the order of locks.
     fn change_windows(&self) -> Standing {
-        let mut closed_windows = self.settle_budgets();
-        let standing = self.settle_service();
-        if standing.is_none() {
-            closed_windows.push(self.hold.window_id);
+        let (mut closed_windows, mut is_raised) = self.settle_budgets();
+        let service = self.settle_service();
+        match &service {
+            Some((_, met)) => is_raised |= met.is_raised,
+            None => closed_windows.push(self.hold.window_id),
         }
         self.settle_closed(closed_windows);
-        if standing.is_some() && self.settlement.spent < Decimal::ZERO {
-            RELIEVE.with(|statement| {
-                let arguments = [self.hold.service_id.into()];
-                statement.rows(self.session, &arguments).len()
-            });
-            return standing_of(self.session, self.hold.service_id);
+        let may_be_lowered = is_raised && !self.settlement.released.is_zero();
+        if may_be_lowered {
+            self.take_back_void_raises();
         }
-        match standing {
-            None => standing_of(self.session, self.hold.service_id),
-            Some((standing, false)) => standing,
-            Some((standing, true)) => Standing {
-                suspended: take::reached(self.session, self.hold.service_id),
-                ..standing
-            },
-        }
+        service
+            .and_then(|(standing, met)| self.tell_of_service(standing, &met))
+            .filter(|_| !may_be_lowered)
+            .unwrap_or_else(|| standing_of(self.session, self.hold.service_id))
     }
 
-    /// Settles into the budgets whose window is still open; gives the windows that are not.
-    fn settle_budgets(&self) -> Vec<Uuid> {
+    /// Alerts, suspends, or ends a suspension. Gives how the service stands then, if that is known.
+    fn tell_of_service(&self, standing: Standing, met: &Met) -> Option<Standing> {
+        let service_id = self.hold.service_id;
+        if self.settlement.spent < Decimal::ZERO {
+            RELIEVE.with(|statement| statement.rows(self.session, &[service_id.into()]).len());
+            return None;
+        }
+        let suspended = match met.is_reached {
+            true => take::reached(self.session, service_id),
+            false => standing.suspended,
+        };
+        Some(Standing {
+            suspended,
+            ..standing
+        })
+    }
+
+    /// What comes back of a grant that is void by now is nobody's (353_money_raises.sql).
+    fn take_back_void_raises(&self) {
+        let released = usd::datum(self.settlement.released);
+        let arguments = [self.hold.id.into(), released.into()];
+        TAKE_BACK.with(|statement| statement.rows(self.session, &arguments).len());
+    }
+
+    /// Settles into the budgets whose window is still open. Gives the windows that are not, and
+    /// whether one of the others is raised.
+    fn settle_budgets(&self) -> (Vec<Uuid>, bool) {
         let (ids, windows) = (&self.hold.budget_ids, &self.hold.budget_window_ids);
         if ids.is_empty() {
-            return Vec::new();
+            return (Vec::new(), false);
         }
         LOCK_BUDGETS.with(|statement| statement.rows(self.session, &[ids.clone().into()]).len());
-        let settled: Vec<(Uuid, Uuid, bool)> = SETTLE_BUDGETS.with(|statement| {
+        let settled: Vec<(Uuid, Uuid, Met)> = SETTLE_BUDGETS.with(|statement| {
             let arguments = [
                 windows.clone().into(),
                 usd::datum(self.settlement.spent).into(),
@@ -268,14 +312,15 @@ impl Settling<'_> {
             let rows = statement.rows(self.session, &arguments);
             rows.iter().map(|row| settled_budget(&row)).collect()
         });
-        let reached = settled.iter().filter(|(_, _, reached)| *reached);
+        let reached = settled.iter().filter(|(_, _, met)| met.is_reached);
         reached.for_each(|(budget_id, _, _)| budgets::reached(self.session, *budget_id));
         let is_closed = |window: &&Uuid| !settled.iter().any(|(_, open, _)| open == *window);
-        windows.iter().filter(is_closed).copied().collect()
+        let closed = windows.iter().filter(is_closed).copied().collect();
+        (closed, settled.iter().any(|(_, _, met)| met.is_raised))
     }
 
-    /// Settles into the service's window, if that is still open; says whether people must be told.
-    fn settle_service(&self) -> Option<(Standing, bool)> {
+    /// Settles into the service's window, if that is still open.
+    fn settle_service(&self) -> Option<(Standing, Met)> {
         SETTLE_SERVICE.with(|statement| {
             let arguments = [
                 self.hold.service_id.into(),
@@ -286,7 +331,7 @@ impl Settling<'_> {
             let rows = statement.rows(self.session, &arguments);
             let row = rows.first()?;
             let mut columns = RowReader::of(&row);
-            Some((Standing::read(&mut columns), columns.required()))
+            Some((Standing::read(&mut columns), Met::read(&mut columns)))
         })
     }
 
@@ -363,10 +408,11 @@ impl Settling<'_> {
     }
 }
 
-/// A budget, its window, and whether people must be told. In the order of settle_budgets.sql.
-fn settled_budget(row: &Row) -> (Uuid, Uuid, bool) {
+/// A budget, its window, and what was met there. In the order of settle_budgets.sql.
+fn settled_budget(row: &Row) -> (Uuid, Uuid, Met) {
     let mut columns = RowReader::of(row);
-    (columns.required(), columns.required(), columns.required())
+    let (id, window_id) = (columns.required(), columns.required());
+    (id, window_id, Met::read(&mut columns))
 }
 
 fn standing_of(session: &Session, service_id: Uuid) -> Standing {
