@@ -5403,6 +5403,32 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0488_granted_raises.sql', 'a27504f5e5b4ad0f777d1e20a4a6c3455d6fc1f82699005e80d30f832487b2ef');
 commit;
 
+-- ---- sql/incremental/0489_void_raises.sql ----
+
+begin;
+-- What a limit is still raised by for a task whose grant is void (353_money_raises.sql), until its
+-- window closes. Rows are changed with that limit locked.
+
+set local role devart_owner;
+
+create table devart_private.void_raises (
+    id bigint generated always as identity constraint void_raises_pkey primary key,
+    task_id uuid not null,
+    limit_id uuid not null,
+    window_id uuid not null,
+    -- Not taken back yet.
+    raised_usd devart.window_usd not null,
+    -- What the task left of its grant, less what is taken back.
+    unused_usd devart.window_usd not null,
+    granted_at timestamptz not null,
+    voided_at timestamptz not null default clock_timestamp()
+);
+create index void_raises_window_idx on devart_private.void_raises (window_id, voided_at);
+alter table devart_private.void_raises enable row level security;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '6c3f0d973d22d02645f52f347730c2666e7657577a3495ec0504d5858aae89e2');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -13124,6 +13150,7 @@ $$;
 create or replace function devart_private.archive_window(p_limit devart_private.money_limit)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.void_raises r where r.window_id = p_limit.window_id;
     insert into devart.budget_windows (
         id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
     ) values (
@@ -13712,6 +13739,10 @@ begin
            h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.unhold(p_ids, false);
+    perform devart_private.take_back_returned(
+        h.window_id || h.budget_window_ids, h.task_id, h.created_at, h.amount_usd)
+    from devart.holds h
+    where h.id = any (p_ids) and exists (select from devart_private.void_raises);
 
     for v_scope_id in
         select distinct u from devart.holds h, unnest(h.service_id || h.budget_ids) u
@@ -14845,11 +14876,13 @@ begin
 end
 $$;
 
--- Adds p_by to what these windows have spent, which are locked with their limits; and lets follow
--- what follows: alerts and suspensions when it is more; when it is less, the end of a suspension,
--- and that tasks go which wait for money.
+drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
+
+-- Adds p_by to what the windows of a charge have spent, which are locked with their limits; and
+-- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
+-- raises are taken back, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
-    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
+    p_charge devart.charges, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -14857,15 +14890,18 @@ begin
     update devart.budgets b set spent_usd = b.spent_usd + p_by
     where b.id = any (p_budget_ids);
     update devart.service_registry s set spent_usd = s.spent_usd + p_by
-    where s.id = p_service_id and s.window_id = any (p_window_ids);
+    where s.id = p_charge.service_id and s.window_id = any (p_window_ids);
     update devart.budget_windows w set spent_usd = w.spent_usd + p_by
     where w.id = any (p_window_ids);
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.service_relieved(p_service_id);
+        perform devart_private.take_back_returned(p_window_ids, p_charge.task_id, coalesce(
+            (select h.created_at from devart.holds h where h.id = p_charge.hold_id),
+            p_charge.created_at), -p_by);
+        perform devart_private.service_relieved(p_charge.service_id);
         perform devart_private.wake_waiting(u.id)
-        from unnest(p_budget_ids || p_service_id) as u (id);
+        from unnest(p_budget_ids || p_charge.service_id) as u (id);
     end if;
 end
 $$;
@@ -14977,8 +15013,7 @@ begin
     if v_amount <> v_before then
         v_adjustment_id := devart_private.record_correction(
             v_charge, v_before, v_amount - v_before, btrim(correct_charge.reason));
-        perform devart_private.adjust_windows(
-            v_charge.service_id, v_budgets, v_windows, v_amount - v_before);
+        perform devart_private.adjust_windows(v_charge, v_budgets, v_windows, v_amount - v_before);
     end if;
     update devart.holds h
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)
@@ -15431,9 +15466,19 @@ commit;
 
 begin;
 -- What people granted a task (431_approval_budget.sql) is taken back: its holds, and what limits
--- were raised by.
+-- were raised by (353_money_raises.sql).
 
 drop function if exists devart_private.void_grants(uuid);
+
+-- The holds of claims and grants of these tasks that no call has used and no lease keeps, locked.
+create or replace function devart_private.lock_unused_holds(p_task_ids uuid[])
+returns setof devart.holds language sql
+set search_path = pg_catalog, pg_temp as $$
+    select h.* from devart.holds h
+    where h.task_id = any (p_task_ids) and h.status = 'HELD' and h.follows_lease
+      and not h.dispatched and not devart_private.lease_keeps_hold(h)
+    order by h.id for no key update
+$$;
 
 -- Gives back what people granted a task and no claim has taken up. Limits stay as they are.
 create or replace function devart_private.release_grants(p_task_id uuid)
@@ -15443,58 +15488,11 @@ declare
     v_granted uuid[];
 begin
     v_granted := array(
-        select h.id from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD' and h.follows_lease
-          and h.attempt is null and not h.dispatched
-        order by h.id for no key update);
+        select h.id from devart_private.lock_unused_holds(array[p_task_id]) h
+        where h.attempt is null);
     if v_granted <> '{}' then
         perform devart_private.release_holds(v_granted, 'RELEASED');
     end if;
-end
-$$;
-
--- What a task has spent in the window of a limit since then, or holds there.
-create or replace function devart_private.used_by_task(
-    p_task_id uuid, p_window_id uuid, p_since timestamptz
-)
-returns numeric language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(sum(u.amount_usd), 0) from (
-        select c.amount_usd from devart.charges c
-        where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
-          and c.created_at >= p_since and p_window_id = any (c.window_id || c.budget_window_ids)
-        union all
-        select h.amount_usd from devart.holds h
-        where h.task_id = p_task_id and h.status = 'HELD'
-          and p_window_id = any (h.window_id || h.budget_window_ids)) u
-$$;
-
--- Lowers the limits that were raised for these tasks by what they have left unused, as far as
--- nobody else has taken that, or set the limit since. The limits are locked.
-create or replace function devart_private.take_back_raises(p_task_ids uuid[])
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_raise record;
-begin
-    for v_raise in
-        with gone as (
-            delete from devart_private.granted_raises r where r.task_id = any (p_task_ids)
-            returning r.*)
-        select r.limit_id, r.window_id, least(sum(r.raised_usd), sum(r.granted_usd)
-            - devart_private.used_by_task(r.task_id, r.window_id, min(r.granted_at))) as unused_usd
-        from gone r group by r.task_id, r.limit_id, r.window_id
-    loop
-        perform devart_private.raise_limit(v_raise.limit_id, -least(v_raise.unused_usd, l.usd))
-        from (
-            select b.window_id, least(b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd)
-            from devart.budgets b where b.id = v_raise.limit_id
-            union all
-            select s.window_id, least(s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd)
-            from devart.service_registry s where s.id = v_raise.limit_id
-        ) l (window_id, usd)
-        where l.window_id = v_raise.window_id and least(v_raise.unused_usd, l.usd) > 0;
-    end loop;
 end
 $$;
 
@@ -15507,11 +15505,7 @@ declare
     v_holds uuid[];
     v_limits uuid[];
 begin
-    v_holds := array(
-        select h.id from devart.holds h
-        where h.task_id = any (p_task_ids) and h.status = 'HELD' and h.follows_lease
-          and not h.dispatched and not devart_private.lease_keeps_hold(h)
-        order by h.id for no key update);
+    v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
         select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)
         union
@@ -15557,6 +15551,134 @@ drop trigger if exists granted_raises_after_void on devart_private.granted_raise
 create constraint trigger granted_raises_after_void
     after update of is_void on devart_private.granted_raises deferrable initially deferred
     for each row execute function devart_private.granted_raises_after_void();
+reset role;
+commit;
+
+-- ---- sql/idempotent/353_money_raises.sql ----
+
+begin;
+-- Limits come down again when what they were raised by for a task is void (352_money_grants.sql):
+-- at once by what is free, and later by what comes back of calls that were made meanwhile. The
+-- callers have locked the limits.
+
+-- What calls that a task has begun since then have spent in the window of a limit, or hold there.
+create or replace function devart_private.used_by_task(
+    p_task_id uuid, p_window_id uuid, p_since timestamptz
+)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(sum(u.usd), 0) from (
+        select sum(case c.kind when 'release' then -c.amount_usd else c.amount_usd end)
+            -- What is settled out of a hold is counted with that.
+            filter (where c.kind <> 'settle' or c.hold_id is null) as usd
+        from devart.charges c
+        where c.task_id = p_task_id and p_window_id = any (c.window_id || c.budget_window_ids)
+        group by coalesce(c.hold_id, c.corrects, c.id)
+        having min(c.created_at) >= p_since) u
+$$;
+
+-- Lowers a limit by what a task left unused of its raise, by p_most_usd at most, and as far as the
+-- money is free and nobody has set the limit since. Returns by how much.
+create or replace function devart_private.take_back_raise(
+    p_raise devart_private.void_raises, p_most_usd numeric
+)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_usd numeric := greatest(0, (
+        select least(p_most_usd, p_raise.raised_usd, p_raise.unused_usd, l.usd) from (
+            select least(b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd)
+            from devart.budgets b where b.id = p_raise.limit_id
+            union all
+            select least(s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd)
+            from devart.service_registry s where s.id = p_raise.limit_id) l (usd)));
+begin
+    if v_usd > 0 then
+        perform devart_private.raise_limit(p_raise.limit_id, -v_usd);
+    end if;
+    update devart_private.void_raises r
+    set raised_usd = r.raised_usd - v_usd, unused_usd = p_raise.unused_usd - v_usd
+    where r.id = p_raise.id;
+    delete from devart_private.void_raises r where r.id = p_raise.id and r.raised_usd = 0;
+    return v_usd;
+end
+$$;
+
+-- Of these limits, the windows that are open. Their rows are written: a transaction that cannot see
+-- which raises are void then fails with 40001 when it gives money back.
+create or replace function devart_private.touch_limits(p_ids uuid[])
+returns uuid[] language sql
+set search_path = pg_catalog, pg_temp as $$
+    with budgets as (
+        update devart.budgets b set held_usd = b.held_usd where b.id = any (p_ids)
+        returning b.window_id
+    ), services as (
+        update devart.service_registry s set held_usd = s.held_usd where s.id = any (p_ids)
+        returning s.window_id
+    )
+    select array(table budgets union all table services)
+$$;
+
+-- Voids what limits were raised by for these tasks, and takes back what is free of it.
+create or replace function devart_private.take_back_raises(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_open uuid[] := devart_private.touch_limits(array(
+        select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)));
+    v_raise devart_private.void_raises;
+begin
+    for v_raise in
+        with gone as (
+            delete from devart_private.granted_raises r where r.task_id = any (p_task_ids)
+            returning r.*)
+        insert into devart_private.void_raises (
+            task_id, limit_id, window_id, raised_usd, unused_usd, granted_at)
+        select r.task_id, r.limit_id, r.window_id, sum(r.raised_usd),
+            greatest(0, sum(r.granted_usd)
+                - devart_private.used_by_task(r.task_id, r.window_id, min(r.granted_at))),
+            min(r.granted_at)
+        from gone r where r.window_id = any (v_open)
+        group by r.task_id, r.limit_id, r.window_id
+        returning *
+    loop
+        perform devart_private.take_back_raise(v_raise, v_raise.raised_usd);
+    end loop;
+end
+$$;
+
+-- A call that began at p_began_at has given p_usd back to these windows. If it had the money of a
+-- raise that is void by now, their limits come down: it was a call of that task, or it took what
+-- that left. What people granted another task stays. Called before waiting tasks are let go.
+create or replace function devart_private.take_back_returned(
+    p_window_ids uuid[], p_task_id uuid, p_began_at timestamptz, p_usd numeric
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_window_id uuid;
+    v_left_usd numeric;
+    v_raise devart_private.void_raises;
+begin
+    foreach v_window_id in array p_window_ids loop
+        v_left_usd := p_usd;
+        for v_raise in
+            select r.* from devart_private.void_raises r
+            where r.window_id = v_window_id and p_began_at between r.granted_at and r.voided_at
+              and (r.task_id = p_task_id or r.unused_usd > 0 and not exists (
+                  select from devart_private.granted_raises g
+                  where g.task_id = p_task_id and g.window_id = v_window_id))
+            order by r.task_id = p_task_id desc, r.id
+        loop
+            if v_raise.task_id = p_task_id then
+                v_raise.unused_usd := v_raise.unused_usd + p_usd;
+            end if;
+            v_left_usd := v_left_usd - devart_private.take_back_raise(v_raise, v_left_usd);
+        end loop;
+    end loop;
+end
+$$;
 reset role;
 commit;
 
