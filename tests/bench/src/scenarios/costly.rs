@@ -107,7 +107,11 @@ pub async fn run(
     );
     if let Some(before) = before {
         let before = Place::prepare(before.to_owned(), costly_tasks).await?;
-        compare_with_before([&before, &by_claim], seconds, report).await?;
+        // As unused as the other: dead rows of the runs above would tell on one side only.
+        let now = cluster.with_plain_notify("money_now").await?;
+        let now = Place::prepare(now.url(), costly_tasks).await?;
+        compare_with_before([&before, &now], seconds, report).await?;
+        now.audit().await?;
     }
     by_claim.audit().await
 }
