@@ -12,7 +12,7 @@ import socket
 import sys
 import threading
 import weakref
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any
 
 import pytest
@@ -63,6 +63,54 @@ async def _from_a_task_of_another_context(loop: Any, leave: Leave) -> None:
     await _await_a_task_of_another_context(loop, pass_on)
 
 
+async def _when_done_in_another_context(loop: Any, leave: Leave) -> None:
+    future = loop.create_future()
+    await _await_a_task_of_another_context(loop, lambda: future.add_done_callback(leave))
+    future.set_result(None)
+
+
+def _in_no_context(start: Way) -> Way:
+    """As libraries do that keep the variables of a request out of their own work."""
+    return lambda loop, leave: contextvars.Context().run(start, loop, leave)
+
+
+def _eagerly(begin: Callable[[Any, Leave], Coroutine[Any, Any, None]], *, by_hand: bool) -> Way:
+    """An eager task takes its first step without the loop; before Python 3.12 there are none."""
+
+    def start(loop: Any, leave: Leave) -> object:
+        later = loop.create_future()
+        loop.call_soon(later.set_result, None)
+        work, context = begin(later, leave), contextvars.Context()
+        if sys.version_info < (3, 12):
+            return context.run(loop.create_task, work)
+        if by_hand:
+            return asyncio.Task(work, loop=loop, context=context, eager_start=True)
+        loop.set_task_factory(_eager_task)
+        return loop.create_task(work, context=context)
+
+    return start
+
+
+def _eager_task(loop: Any, work: Any, **named: Any) -> Any:
+    return asyncio.Task(work, loop=loop, **{**named, "eager_start": True})
+
+
+async def _after_a_future(later: asyncio.Future[None], leave: Leave) -> None:
+    await later
+    leave()
+
+
+async def _after_an_event(later: asyncio.Future[None], leave: Leave) -> None:
+    event = asyncio.Event()
+    later.add_done_callback(lambda _: event.set())
+    await event.wait()
+    leave()
+
+
+async def _as_a_callback(later: asyncio.Future[None], leave: Leave) -> None:
+    later.add_done_callback(leave)
+
+
 async def _when_done(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
     future = loop.create_future()
     future.add_done_callback(leave)
@@ -103,22 +151,26 @@ def _when_ready(what: str) -> Way:
     return watch
 
 
-async def _in_a_protocol_that_is_set_later(loop: Any, leave: Leave) -> None:
-    ours, theirs = socket.socketpair()
-    transport, _ = await loop.create_connection(asyncio.Protocol, sock=ours)
-    with theirs, contextlib.closing(transport):
-        members = {"data_received": leave, "__slots__": ()}
-        transport.set_protocol(type("Leaving", (asyncio.Protocol,), members)())
-        theirs.send(b"!")
-        await _for_ever()
+def _in_a_protocol_that_is_set_later(method: str) -> Way:
+    async def connect(loop: Any, leave: Leave) -> None:
+        ours, theirs = socket.socketpair()
+        transport, _ = await loop.create_connection(asyncio.Protocol, sock=ours)
+        with theirs:
+            members = {method: leave, "__slots__": ()}
+            transport.set_protocol(type("Leaving", (asyncio.Protocol,), members)())
+            theirs.send(b"!")
+        with contextlib.closing(transport):
+            await _for_ever()
+
+    return connect
 
 
-def _in_a_protocol(method: str) -> Way:
+def _in_a_protocol(method: str, **members: object) -> Way:
     async def connect(loop: asyncio.AbstractEventLoop, leave: Leave) -> None:
         ours, theirs = socket.socketpair()
         with theirs:
             theirs.send(b"!")
-        protocol = type("Leaving", (asyncio.Protocol,), {method: leave})
+        protocol = type("Leaving", (asyncio.Protocol,), {method: leave, **members})
         transport: asyncio.Transport
         transport, _ = await loop.create_connection(protocol_factory=protocol, sock=ours)
         with contextlib.closing(transport):
@@ -165,6 +217,12 @@ _WAYS: dict[str, Way] = {
     "awaited_task": _await_a_hand_built_task,
     "other_context": _await_a_task_of_another_context,
     "from_other_context": _from_a_task_of_another_context,
+    "task_in_no_context": _in_no_context(lambda loop, leave: loop.create_task(_call(leave))),
+    "callback_in_no_context": _in_no_context(lambda loop, leave: loop.call_soon(leave)),
+    "given_context": lambda loop, leave: loop.call_soon(leave, context=contextvars.Context()),
+    "done_in_other_context": _when_done_in_another_context,
+    "eager_task": _eagerly(_after_a_future, by_hand=False),
+    "eager_task_by_hand": _eagerly(_after_an_event, by_hand=True),
     "forgotten_task": lambda _, leave: asyncio.Task(_call(leave)),
     "pending_future": _await_a_future(pending=True),
     "ended_future": _await_a_future(pending=False),
@@ -180,6 +238,9 @@ _WAYS: dict[str, Way] = {
     "data_received": _in_a_protocol("data_received"),
     "eof_received": _in_a_protocol("eof_received"),
     "connection_lost": _in_a_protocol("connection_lost"),
+    "slots": _in_a_protocol("connection_lost", __slots__=()),
+    "set_protocol": _in_a_protocol_that_is_set_later("connection_lost"),
+    "set_protocol_data": _in_a_protocol_that_is_set_later("data_received"),
     "server": _in_a_server,
     "datagram_received": _at_a_datagram,
     "process_exited": _at_the_end_of_a_child,
@@ -239,9 +300,91 @@ def test_an_exit_on_the_callers_loop_fails_its_task_only(
     _assert_only_the_guilty_failed(api, said)
 
 
-def test_on_pythons_loop_so_does_that_of_a_protocol_that_no_factory_made(api: StandIn) -> None:
-    _consume(api, "asyncio", _beside_an_innocent(api, _in_a_protocol_that_is_set_later, _exit), 2)
+@_with_each_loop
+@pytest.mark.skipif(sys.version_info < (3, 12), reason="there are no eager tasks")
+def test_so_does_that_of_a_callback_from_the_first_step_of_an_eager_task(
+    api: StandIn, loop_name: str
+) -> None:
+    way = _eagerly(_as_a_callback, by_hand=False)
+    _consume(api, loop_name, _beside_an_innocent(api, way, _exit), 2)
     _assert_only_the_guilty_failed(api, "SystemExit")
+
+
+_SENDINGS: dict[str, Way] = {
+    "callback": lambda loop, leave: loop.call_soon_threadsafe(leave),
+    "coroutine": lambda loop, leave: asyncio.run_coroutine_threadsafe(_call(leave), loop),
+}
+
+
+@_with_each_loop
+@_with_each_end
+@pytest.mark.parametrize("send", _SENDINGS.values(), ids=_SENDINGS)
+def test_an_exit_from_a_thread_that_knows_no_task_ends_nothing(
+    api: StandIn,
+    loop_name: str,
+    send: Way,
+    leave: Leave,
+    said: str,
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    api.offer()
+
+    async def handle(_: Task) -> None:
+        loop = asyncio.get_running_loop()
+        passed = loop.create_future()
+
+        def pass_and_leave() -> None:
+            passed.set_result(None)
+            leave()
+
+        threading.Thread(target=send, args=(loop, pass_and_leave)).start()
+        await passed
+
+    _consume(api, loop_name, handle, 1)
+    assert len(api.asked("status")) == 1
+    assert re.search(f"another thread.+{said}", caplog.text)
+
+
+@_with_each_loop
+@pytest.mark.parametrize("send", _SENDINGS.values(), ids=_SENDINGS)
+def test_after_the_work_an_exit_from_a_thread_is_the_programs(
+    api: StandIn, loop_name: str, send: Way
+) -> None:
+    api.offer()
+
+    async def work() -> None:
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await sdk.start_consuming(lambda _: None, max_tasks=1)
+        await asyncio.to_thread(send, asyncio.get_running_loop(), _exit)
+        await asyncio.sleep(_PATIENCE_SECONDS)
+
+    with pytest.raises(SystemExit):
+        RUNS[loop_name](work())
+
+
+@_with_each_loop
+def test_the_callers_own_exit_ends_the_loop_although_a_thread_woke_it(
+    api: StandIn, loop_name: str
+) -> None:
+    api.offer()
+
+    async def work() -> None:
+        begun = threading.Event()
+
+        async def handle(_: Task) -> None:
+            begun.set()
+            await asyncio.sleep(_PATIENCE_SECONDS)
+
+        async def leave_then() -> None:
+            await asyncio.to_thread(begun.wait)
+            await asyncio.create_task(_call(_exit))
+
+        async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+            await asyncio.gather(sdk.start_consuming(handle, max_tasks=1), leave_then())
+
+    with pytest.raises(SystemExit):
+        RUNS[loop_name](work())
+    assert api.asked("report-failure") == []
 
 
 @_with_each_end

@@ -13,7 +13,8 @@ from concurrent.futures import Future, wait
 from typing import Any
 
 from devart.errors import TaskStopped
-from devart.exits import EXITS, Exited, answering_for_exits, contain_exits
+from devart.exits import EXITS, Exited, answering_for_exits
+from devart.guarded_loop import contain_exits
 from devart.logs import get_logger
 from devart.lost_lease import LostLease
 from devart.models import Task
