@@ -9,6 +9,7 @@ import asyncio
 import atexit
 import contextlib
 import multiprocessing
+import re
 import signal
 import sys
 import time
@@ -83,6 +84,17 @@ async def block_deafly_after_other_signals(task: Task) -> None:
     await block_deafly(task)
 
 
+def keep_the_interpreter(_: Task) -> None:
+    """Work for ever in compiled code that lets no other thread run."""
+    _say("working")
+    re.match("(a+)+b", "a" * 100)
+
+
+async def keep_the_interpreter_and_the_loop(task: Task) -> None:
+    """Do the same in the main thread."""
+    keep_the_interpreter(task)
+
+
 def work_in_child(task: Task) -> None:
     """Do the same in another process, for which Python waits at its end."""
     child = multiprocessing.get_context("spawn").Process(
@@ -104,6 +116,7 @@ _HANDLERS = {
     "to_thread": work_in_thread,
     "child": work_in_child,
     "atexit": work_and_leave_more,
+    "interpreter": keep_the_interpreter,
 }
 _ASYNC_HANDLERS = {
     "async_sdk": work_in_thread,
@@ -114,6 +127,7 @@ _ASYNC_HANDLERS = {
     "beside": block_beside_other_signals,
     "deaf_beside": block_deafly_beside_other_signals,
     "deaf_after": block_deafly_after_other_signals,
+    "interpreter_async": keep_the_interpreter_and_the_loop,
 }
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
@@ -35,6 +36,11 @@ class AgentProcess:
         """Send two signals. Two of one kind might become one."""
         self.send(signal.SIGINT)
         self.send(signal.SIGTERM)
+
+    def standby(self) -> int:
+        """Return the id of its only child."""
+        process_id = self._process.pid
+        return int(Path(f"/proc/{process_id}/task/{process_id}/children").read_text())
 
     def exit_status(self) -> int:
         return self._process.wait(timeout=60)
@@ -126,6 +132,60 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
         assert process.exit_status() in {130, 143}
         assert api.asked("release") == [{"lease_token": token}]
         assert api.asked("report-failure") == []
+    finally:
+        process.end()
+
+
+@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async"])
+def test_a_second_signal_ends_the_process_while_its_interpreter_is_kept(
+    admin: Admin, agent: Agent, start_agent: Callable[..., AgentProcess], kind: str
+) -> None:
+    task_id = admin.create_task(agent)
+    process = start_agent(kind)
+    process.wait_for_line("working")
+
+    process.send_twice()
+
+    assert process.exit_status() == -signal.SIGKILL
+    row = admin.task(task_id)
+    assert (row["status"], row["retry_count"], row["last_error"]) == ("TODO", 0, None)
+
+
+def _has_ended(process_id: int) -> bool:
+    try:
+        return "zombie" in Path(f"/proc/{process_id}/status").read_text()
+    except OSError:
+        return True
+
+
+def test_the_standby_of_a_killed_agent_ends_and_gives_nothing_back(
+    api: StandIn, eventually: Callable[[Callable[[], bool]], None]
+) -> None:
+    api.offer(payload={"seconds": 3600})
+    process = AgentProcess(api.url, "dva_key", "plain")
+    try:
+        process.wait_for_line("working")
+        standby = process.standby()
+    finally:
+        process.end()
+    eventually(lambda: _has_ended(standby))
+    assert api.asked("release") == []
+
+
+def test_signals_are_heard_when_the_standby_has_died(
+    api: StandIn, eventually: Callable[[Callable[[], bool]], None]
+) -> None:
+    token = api.offer(payload={"seconds": 3600})
+    process = AgentProcess(api.url, "dva_key", "deaf")
+    try:
+        process.wait_for_line("working")
+        os.kill(standby := process.standby(), signal.SIGKILL)
+        eventually(lambda: _has_ended(standby))
+
+        process.send_twice()
+
+        assert process.exit_status() in {130, 143}
+        assert api.asked("release") == [{"lease_token": token}]
     finally:
         process.end()
 

@@ -14,9 +14,9 @@ from types import TracebackType
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from devart.agent import AgentSDK, environment
+from devart.guarded_loop import containing_exits_of_threads
 from devart.json_form import Hook
 from devart.logs import get_logger
-from devart.loop_signals import listen
 from devart.models import PayloadT, Task, Units
 from devart.sandbox import Sandbox
 from devart.spend import Spend
@@ -161,7 +161,7 @@ class AsyncAgentSDK:
         worker = self.sdk._consumer_for(
             handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload, loop
         )
-        with listen(worker.interrupt) if signals else nullcontext():
+        with containing_exits_of_threads(loop), worker.listening() if signals else nullcontext():
             working = loop.run_in_executor(self._executor(), self.sdk._work, worker)
             try:
                 taken = await asyncio.shield(working)

@@ -243,7 +243,7 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
             "lease_token": _token(task),
             "seconds": arguments.whole("seconds", seconds, 1, 86_400),
         }
-        state = self._report(task, "POST", "extend-lease", body, patience=patience)
+        state = self._report(task.id, "POST", "extend-lease", body, patience=patience)
         if state.lease_expires_at is not None:
             task.lease_expires_at = state.lease_expires_at
         return state
@@ -254,12 +254,16 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
         Raises:
             LeaseLost: the task is no longer this agent's.
         """
+        lease_token = _token(task)
+        self._give_back(task.id, lease_token)
+        task.reported = True
+
+    def _give_back(self, task_id: str, lease_token: str) -> None:
         # Given back it is nobody's, so a repetition would be refused; the key makes it find the
         # first answer.
-        headers = {"Idempotency-Key": f"release-{_token(task)}"}
-        body = {"lease_token": task.lease_token}
-        self._report(task, "POST", "release", body, headers, _LEAVING_PATIENCE)
-        task.reported = True
+        headers = {"Idempotency-Key": f"release-{lease_token}"}
+        body = {"lease_token": lease_token}
+        self._report(task_id, "POST", "release", body, headers, _LEAVING_PATIENCE)
 
     def decline(self, task: Task, error: str, *, for_now: bool = False) -> TaskState:
         """Hand back a task that this agent does not know what to do with; see `TaskDeclined`.
@@ -614,6 +618,7 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
             self,
             handler,
             source,
+            login=(self._transport.api_url, self._transport.api_key),
             max_tasks=max_tasks,
             concurrency=concurrency,
             heartbeat_seconds=heartbeat_seconds,
@@ -668,21 +673,21 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
         body: dict[str, Any],
         headers: dict[str, str] | None,
     ) -> TaskState:
-        state = self._report(task, method, action, body, headers)
+        state = self._report(task.id, method, action, body, headers)
         task.reported = True
         return state
 
     def _report(
         self,
-        task: Task,
+        task_id: str,
         method: str,
         action: str,
         body: dict[str, Any],
         headers: dict[str, str] | None = None,
         patience: Patience | None = None,
     ) -> TaskState:
-        path = f"/api/tasks/{task.id}/{action}"
-        read = functools.partial(TaskState.from_json, task_id=task.id)
+        path = f"/api/tasks/{task_id}/{action}"
+        read = functools.partial(TaskState.from_json, task_id=task_id)
         return cast(TaskState, self._call(method, path, body, patience, headers, read=read))
 
     def _call(

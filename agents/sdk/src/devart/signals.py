@@ -13,10 +13,6 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from types import FrameType
 
-from devart.logs import get_logger
-
-_log = get_logger("devart.signals")
-
 Tell = Callable[[signal.Signals], object]
 """Called with a signal."""
 
@@ -37,18 +33,13 @@ _told: set[tuple[Tell, int]] = set()
 def forward_signals(tell: Tell) -> Iterator[None]:
     """Call `tell` with the signal instead of raising.
 
-    Outside the main thread, where Python allows no handlers, do nothing. In a process that is
-    forked meanwhile, signals have the effect that they had before. A handler that somebody else
-    sets meanwhile stays.
+    Only for the main thread. In a process that is forked meanwhile, signals have the effect that
+    they had before. A handler that somebody else sets meanwhile stays.
 
     A signal handler runs between any two instructions of the main thread, so `tell` must take no
     lock that this thread may hold: `SimpleQueue.put` is made for that, and the rest is done by
     whoever reads the queue.
     """
-    if threading.current_thread() is not threading.main_thread():
-        _log.info("signals are not listened to outside of the main thread: stop() ends the work")
-        yield
-        return
     _told.add(told := (tell, os.getpid()))
     try:
         for number in SIGNALS:

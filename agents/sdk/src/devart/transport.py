@@ -64,7 +64,7 @@ class Transport:
     """
 
     def __init__(self, api_url: str, api_key: str, hook: Hook | None = None) -> None:
-        self._api_url = api_url
+        self.api_url = api_url
         self.api_key = api_key
         """As which agent requests are sent."""
         self._headers = {
@@ -96,7 +96,7 @@ class Transport:
 
     def _connect(self) -> httpx.Client:
         http = httpx.Client(
-            base_url=self._api_url,
+            base_url=self.api_url,
             headers=self._headers,
             verify=_tls(),
             # Each task in hand and each long poll needs a connection; none may wait for another's.

@@ -6,7 +6,8 @@ import asyncio
 import signal
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime, timezone
 from queue import Empty, SimpleQueue
 from typing import Any
@@ -31,12 +32,13 @@ from devart.errors import (
 from devart.handler import Handler, HandlerRunner, describe_error
 from devart.heartbeat import Heartbeat
 from devart.json_form import marked
+from devart.listening import listen
 from devart.logs import get_logger
-from devart.loop_signals import somebody_listens
 from devart.models import Task
 from devart.outcome import Outcome
-from devart.signals import end_with_main_thread, forward_signals
+from devart.signals import end_with_main_thread
 from devart.source import TaskSource
+from devart.standby import Standby
 from devart.task_in_hand import in_hand
 from devart.text import text_of
 from devart.tracing import span
@@ -71,7 +73,7 @@ class Worker:
       begun, and those in hand are finished. What a claim brings that was under way is given back.
       The second signal gives all back, without costing them a retry, and returns; async handlers
       are cancelled, plain ones cannot be, and the process does not wait for them at its end. A
-      third has its usual effect.
+      third has its usual effect. When a handler keeps the interpreter, `Standby` sees to it.
     """
 
     def __init__(  # noqa: PLR0913 - made in one place
@@ -80,6 +82,7 @@ class Worker:
         handler: Handler,
         source: TaskSource,
         *,
+        login: tuple[str, str],
         max_tasks: int | None,
         concurrency: int,
         heartbeat_seconds: float,
@@ -94,6 +97,9 @@ class Worker:
             arguments.whole("max_tasks", max_tasks, 1)
         arguments.seconds("heartbeat_seconds", heartbeat_seconds)
         self._client = client
+        self._login = login
+        self._standby: Standby | None = None
+        self._listens = False
         self._runner = HandlerRunner(handler, loop)
         self._read_payload = read_payload
         self._source = source
@@ -130,13 +136,28 @@ class Worker:
     def _work_until_finished(self) -> None:
         taker = threading.Thread(target=self._take_until_stopped, name="devart-take", daemon=True)
         with self._heartbeat:
-            with forward_signals(self.interrupt):
+            with self.listening():
                 taker.start()
                 asked_by = self._wait_until_finished()
             if asked_by is not None:
                 self._give_all_back()
         if isinstance(asked_by, signal.Signals):
-            end_with_main_thread(asked_by, held_up=somebody_listens)
+            end_with_main_thread(asked_by, held_up=lambda: self._listens)
+
+    @contextmanager
+    def listening(self) -> Iterator[None]:
+        """Hear SIGINT and SIGTERM for the length of a block, if it is in the main thread."""
+        if threading.current_thread() is threading.main_thread():
+            self._listens = True
+            try:
+                with listen(self.interrupt) as self._standby:
+                    yield
+            finally:
+                self._listens = False
+            return
+        if not self._listens:
+            _log.info("no signals are heard outside of the main thread: stop() ends the work")
+        yield
 
     def stop(self) -> None:
         """Begin no more; `run` returns when the tasks in hand are finished."""
@@ -213,7 +234,12 @@ class Worker:
         else:
             _log.info("gave task %s back", task.id)
         finally:
-            self._source.settle(task)
+            self._settle(task)
+
+    def _settle(self, task: Task) -> None:
+        if self._standby is not None:
+            self._standby.forget(task.lease_token)
+        self._source.settle(task)
 
     def _take_until_stopped(self) -> None:
         try:
@@ -230,10 +256,18 @@ class Worker:
         """Take tasks for `room` slots that were taken, and free those that no task came for."""
         begun = 0
         try:
-            for task in self._take(room):
+            tasks = self._take(room)
+            self._tell_standby(tasks)
+            for task in tasks:
                 begun += self._begin(task)
         finally:
             self._release_slots(room - begun)
+
+    def _tell_standby(self, tasks: list[Task]) -> None:
+        """Tell of all before one is begun, whose handler may keep the interpreter."""
+        if self._standby is not None:
+            for task in tasks:
+                self._standby.note(*self._login, task.id, task.lease_token)
 
     def _take_slots(self) -> int:
         """Wait for a free slot and take all that are free; 0 when there is nothing more to do."""
@@ -316,7 +350,7 @@ class Worker:
             _log.exception("could not report on task %s, its lease will run out", task.id)
         finally:
             try:
-                self._source.settle(task)
+                self._settle(task)
             finally:
                 self._release_slots(1)
 

@@ -1,12 +1,12 @@
-"""SIGINT and SIGTERM for work on the main thread's event loop, which a handler may block.
+"""SIGINT and SIGTERM for work whose handlers may block the main thread, or all of Python.
 
 The loop's own signal handlers need the loop. Python's need the main thread, which may be deep in a
 library, and is not woken by a signal that came just before it fell asleep or went to another
-thread. Only the wakeup descriptor is written to at once, so a thread reads that. Python's handlers
-tell as well, in case a library takes the descriptor away unseen.
+thread. Only the wakeup descriptor is written to at once, so a thread reads that, by way of another
+process (standby.py). Python's handlers tell as well, in case a library takes the descriptor away.
 
-Handlers run in the main thread here, so they and their libraries may set both again. All do that by
-two functions, also the loops, and those are wrapped meanwhile.
+Handlers that run in the main thread, and their libraries, may set both again. All do that by two
+functions, also the loops, and those are wrapped meanwhile.
 """
 
 from __future__ import annotations
@@ -20,59 +20,81 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, partial
+from queue import SimpleQueue
 from types import ModuleType
 
 from devart.signals import SIGNALS, Forwarder, SignalHandler, Tell, forward_signals
+from devart.standby import Standby
 
-# Added to the number of a signal that Python's handler tells of; no signal has such a number.
-_BY_HANDLER = 128
 # What those set who are done with a signal. Any other handler has the descriptor written to, too.
 _NOBODY_LISTENS = (signal.SIG_DFL, signal.SIG_IGN, signal.default_int_handler)
 
 # By process: one that is forked must neither tell its parent's listeners nor end their listening.
 _listeners: defaultdict[int, list[Tell]] = defaultdict(list)
 _listening: defaultdict[int, ExitStack] = defaultdict(ExitStack)
+_standbys: dict[int, Standby] = {}
+
+# Whether Python's handler told of it, and the signal; None: no more will come.
+_Arrival = tuple[bool, signal.Signals] | None
 
 
 @contextmanager
-def listen(tell: Tell) -> Iterator[None]:
-    """Call `tell` with each signal, from another thread. Several may listen at the same time."""
+def listen(tell: Tell) -> Iterator[Standby]:
+    """Call `tell` with each signal, from another thread. Several may listen at the same time.
+
+    Only for the main thread.
+    """
     listeners, listening = _listeners[os.getpid()], _listening[os.getpid()]
     listeners.append(tell)
     try:
         if len(listeners) == 1:
-            listening.enter_context(_signals_to(listeners))
-        yield
+            _standbys[os.getpid()] = listening.enter_context(_signals_to(listeners))
+        yield _standbys[os.getpid()]
     finally:
         listeners.remove(tell)
         if not listeners:
             listening.close()
 
 
-def somebody_listens() -> bool:
-    """Whether a block of `listen` has not been left yet."""
-    return bool(_listeners[os.getpid()])
+@contextmanager
+def _signals_to(listeners: list[Tell]) -> Iterator[Standby]:
+    arrivals: SimpleQueue[_Arrival] = SimpleQueue()
+    reader, writer = socket.socketpair()
+
+    def put(number: signal.Signals) -> None:
+        arrivals.put((True, number))
+
+    with (
+        _closed_for_all(writer),
+        _Wakeup(writer) as wakeup,
+        forward_signals(put),
+        _wrapped(signal, "set_wakeup_fd", wakeup.set_for_others),
+        # Which `signal.signal` calls: uvloop and others have taken that one at their import.
+        _wrapped(importlib.import_module("_signal"), "signal", partial(_set_handler, put)),
+    ):
+        standby = Standby(reader)
+        _in_a_thread(partial(_read_all, standby, wakeup, arrivals))
+        _in_a_thread(partial(_tell_all, arrivals, listeners))
+        try:
+            yield standby
+        finally:
+            arrivals.put(None)
 
 
 @contextmanager
-def _signals_to(listeners: list[Tell]) -> Iterator[None]:
-    reader, writer = socket.socketpair()
+def _closed_for_all(writer: socket.socket) -> Iterator[None]:
+    """Close a socket after the block, also for processes that were forked meanwhile."""
+    process_id = os.getpid()
+    with writer:
+        try:
+            yield
+        finally:
+            if os.getpid() == process_id:
+                writer.shutdown(socket.SHUT_WR)
 
-    def write(number: signal.Signals) -> None:
-        writer.send(bytes([number + _BY_HANDLER]))
 
-    with (
-        writer,
-        _Wakeup(writer) as wakeup,
-        forward_signals(write),
-        _wrapped(signal, "set_wakeup_fd", wakeup.set_for_others),
-        # Which `signal.signal` calls: uvloop and others have taken that one at their import.
-        _wrapped(importlib.import_module("_signal"), "signal", partial(_set_handler, write)),
-    ):
-        threading.Thread(
-            target=_tell_all, args=(reader, wakeup, listeners), name="devart-signals", daemon=True
-        ).start()
-        yield
+def _in_a_thread(work: Callable[[], None]) -> None:
+    threading.Thread(target=work, name="devart-signals", daemon=True).start()
 
 
 @contextmanager
@@ -171,22 +193,20 @@ def _keep_forks_quiet() -> None:
     os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=forget_descriptor)
 
 
-def _tell_all(reader: socket.socket, wakeup: _Wakeup, listeners: list[Tell]) -> None:
+def _read_all(standby: Standby, wakeup: _Wakeup, arrivals: SimpleQueue[_Arrival]) -> None:
+    """Pass every signal on, and note SIGINT and SIGTERM."""
+    for number in standby.signal_numbers():
+        wakeup.pass_on(number)
+        if number in SIGNALS:
+            arrivals.put((False, signal.Signals(number)))
+
+
+def _tell_all(arrivals: SimpleQueue[_Arrival], listeners: list[Tell]) -> None:
     """Tell of each signal once, by whichever of its two ways it comes first."""
-    heard: Counter[int] = Counter()
-    for by_handler, number in _arrivals(reader, wakeup):
+    heard: Counter[bool] = Counter()
+    while (arrival := arrivals.get()) is not None:
+        by_handler, number = arrival
         heard[by_handler] += 1
         if heard[by_handler] > heard[not by_handler]:
             for tell in list(listeners):
                 tell(number)
-
-
-def _arrivals(reader: socket.socket, wakeup: _Wakeup) -> Iterator[tuple[int, signal.Signals]]:
-    """Yield SIGINT and SIGTERM with their way, and pass every signal on."""
-    with reader:
-        while written := reader.recv(1):
-            by_handler, number = divmod(written[0], _BY_HANDLER)
-            if not by_handler:
-                wakeup.pass_on(number)
-            if number in SIGNALS:
-                yield by_handler, signal.Signals(number)
