@@ -55,15 +55,12 @@ begin
            h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.unhold(p_ids, false);
-    perform devart_private.take_back_returned(
-        h.window_id || h.budget_window_ids, h.task_id, h.created_at, h.amount_usd)
-    from devart.holds h
-    where h.id = any (p_ids) and exists (select from devart_private.void_raises);
 
     for v_scope_id in
         select distinct u from devart.holds h, unnest(h.service_id || h.budget_ids) u
         where h.id = any (p_ids)
     loop
+        perform devart_private.take_back_void_raises(v_scope_id);
         perform devart_private.wake_waiting(v_scope_id);
     end loop;
     return v_count;

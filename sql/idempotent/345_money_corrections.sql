@@ -18,13 +18,11 @@ begin
 end
 $$;
 
-drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
-
--- Adds p_by to what the windows of a charge have spent, which are locked with their limits; and
--- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
--- raises are taken back, the end of a suspension, and that tasks go which wait for money.
+-- Adds p_by to what these windows have spent, which are locked with their limits; and lets follow
+-- what follows: alerts and suspensions when it is more; when it is less, that void raises are taken
+-- back, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
-    p_charge devart.charges, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
+    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -32,18 +30,17 @@ begin
     update devart.budgets b set spent_usd = b.spent_usd + p_by
     where b.id = any (p_budget_ids);
     update devart.service_registry s set spent_usd = s.spent_usd + p_by
-    where s.id = p_charge.service_id and s.window_id = any (p_window_ids);
+    where s.id = p_service_id and s.window_id = any (p_window_ids);
     update devart.budget_windows w set spent_usd = w.spent_usd + p_by
     where w.id = any (p_window_ids);
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_returned(p_window_ids, p_charge.task_id, coalesce(
-            (select h.created_at from devart.holds h where h.id = p_charge.hold_id),
-            p_charge.created_at), -p_by);
-        perform devart_private.service_relieved(p_charge.service_id);
+        perform devart_private.take_back_void_raises(u.id)
+        from unnest(p_budget_ids || p_service_id) as u (id);
+        perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
-        from unnest(p_budget_ids || p_charge.service_id) as u (id);
+        from unnest(p_budget_ids || p_service_id) as u (id);
     end if;
 end
 $$;
@@ -155,7 +152,8 @@ begin
     if v_amount <> v_before then
         v_adjustment_id := devart_private.record_correction(
             v_charge, v_before, v_amount - v_before, btrim(correct_charge.reason));
-        perform devart_private.adjust_windows(v_charge, v_budgets, v_windows, v_amount - v_before);
+        perform devart_private.adjust_windows(
+            v_charge.service_id, v_budgets, v_windows, v_amount - v_before);
     end if;
     update devart.holds h
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)

@@ -104,7 +104,7 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.end_budget_wait(old.id);
     perform devart_private.end_holds_of_task(old.id);
-    delete from devart_private.granted_raises r where r.task_id = old.id;
+    perform devart_private.void_grants_at_commit(old.id);
     -- Unless the lines of others go on there.
     delete from devart_private.task_lines l
     where l.task_id = old.id

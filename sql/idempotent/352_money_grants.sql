@@ -40,25 +40,45 @@ declare
 begin
     v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
-        select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)
+        select r.limit_id from devart_private.granted_raises r
+        where r.task_id = any (p_task_ids) and not r.is_void
         union
         select unnest(h.service_id || h.budget_ids) from devart.holds h where h.id = any (v_holds));
     if v_limits <> '{}' then
         perform devart_private.lock_budgets(v_limits, true);
         perform devart_private.lock_services(v_limits, true);
         perform devart_private.release_holds(v_holds, 'RELEASED');
-        perform devart_private.take_back_raises(p_task_ids);
+        perform devart_private.void_raises_of(p_task_ids, v_limits);
     end if;
 end
+$$;
+
+-- For all tasks of a transaction at once: who retries or deletes many locks their limits in order,
+-- and for a moment only.
+create or replace function devart_private.void_grants_at_commit(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart_private.granted_raises r set is_due = true
+    where r.task_id = p_task_id and not r.is_void;
+end
+$$;
+
+-- Also before the commit, when the transaction spends (pg_devart/src/money/retried.rs).
+create or replace function devart_private.void_due_grants()
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.void_grants(array(
+        select r.task_id from devart_private.granted_raises r where r.is_due))
 $$;
 
 -- What was granted was for the life that the task had then, however it gets another.
 create or replace function devart_private.retried_tasks_after_insert()
 returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
+set search_path = pg_catalog, pg_temp as $$
 begin
-    update devart_private.granted_raises r set is_void = true where r.task_id = new.task_id;
+    perform devart_private.void_grants_at_commit(new.task_id);
     return null;
 end
 $$;
@@ -66,15 +86,12 @@ $$;
 create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
     for each row execute function devart_private.retried_tasks_after_insert();
 
--- At the commit, and for all of its tasks at once: who retries many locks their limits in order,
--- and for a moment only.
 create or replace function devart_private.granted_raises_after_void()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if exists (select from devart_private.granted_raises r where r.id = new.id) then
-        perform devart_private.void_grants(array(
-            select r.task_id from devart_private.granted_raises r where r.is_void));
+    if exists (select from devart_private.granted_raises r where r.id = new.id and r.is_due) then
+        perform devart_private.void_due_grants();
     end if;
     return null;
 end
@@ -82,5 +99,5 @@ $$;
 
 drop trigger if exists granted_raises_after_void on devart_private.granted_raises;
 create constraint trigger granted_raises_after_void
-    after update of is_void on devart_private.granted_raises deferrable initially deferred
-    for each row execute function devart_private.granted_raises_after_void();
+    after update of is_due on devart_private.granted_raises deferrable initially deferred
+    for each row when (new.is_due) execute function devart_private.granted_raises_after_void();

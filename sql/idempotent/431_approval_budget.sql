@@ -60,22 +60,17 @@ declare
     v_raise record;
 begin
     for v_raise in
-        select b.id, b.window_id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
         from devart.budgets b
         where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
           and b.hard_limit
         union all
         -- A suspension ends only with room for more than nothing.
-        select s.id, s.window_id,
-            s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        select s.id, s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
         from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
     loop
-        if v_raise.usd > 0 then
-            perform devart_private.raise_limit(v_raise.id, v_raise.usd);
-            insert into devart_private.granted_raises (
-                task_id, limit_id, window_id, raised_usd, granted_usd)
-            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd, p_wait.needed_usd);
-        end if;
+        perform devart_private.raise_for_task(
+            v_raise.id, p_wait.task_id, v_raise.usd, p_wait.needed_usd);
     end loop;
 end
 $$;

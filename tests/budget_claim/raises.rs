@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{approval_of, decide};
 use crate::support::budget::{
-    audit, budget, charge, claim_funded, correct, costly_task, end_window, hold_of,
+    audit, budget, charge, charge_spent, claim_funded, correct, costly_task, end_window, hold_of,
     mark_dispatched, release, reserve, service, settle, standing, usd,
 };
 use crate::support::queue::status;
@@ -189,6 +189,25 @@ impl Granted {
         Ok(())
     }
 
+    /// Cancels the task; its hold is given back, and the raise is there for anybody.
+    async fn cancel(&self) -> Result<()> {
+        self.run("cancel_task").await?;
+        self.db.maintain().await?;
+        Ok(())
+    }
+
+    /// Another task, which people grant this much of the service.
+    async fn another(&self, estimate: &str) -> Result<Uuid> {
+        let task = costly_task(&self.db.owner, "another", self.service, estimate).await?;
+        approve_what_is_refused(&self.db, self.agent, task).await?;
+        Ok(task)
+    }
+
+    async fn limit(&self) -> Result<Decimal> {
+        let standing = standing(&self.db.owner, self.service).await?;
+        Ok(standing.budget_usd.expect("a limit"))
+    }
+
     async fn cancel_and_retry(&self) -> Result<()> {
         self.run("cancel_task").await?;
         self.run("retry_task").await
@@ -259,8 +278,7 @@ async fn the_open_call_of_an_earlier_life_is_no_use_of_the_next_grant() -> Resul
 async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Result<()> {
     let granted = Granted::new().await?;
     let owner = &granted.db.owner;
-    granted.run("cancel_task").await?;
-    granted.db.maintain().await?;
+    granted.cancel().await?;
     let other = hold_of(&reserve(owner, granted.service, "50").await?);
     granted.run("retry_task").await?;
 
@@ -272,15 +290,14 @@ async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Resu
 async fn money_that_is_added_later_does_not_pay_for_a_void_raise() -> Result<()> {
     let granted = Granted::new().await?;
     let (owner, id) = (&granted.db.owner, granted.service);
-    granted.run("cancel_task").await?;
-    granted.db.maintain().await?;
+    granted.cancel().await?;
     charge(owner, id, "50", None).await?;
     granted.run("retry_task").await?;
 
     let more = format!("select devart.increase_budget('{id}', 40)");
     run_sql(&mut granted.db.session().await?, more).await?;
     settle(owner, hold_of(&reserve(owner, id, "40").await?), "0").await?;
-    assert_eq!(standing(owner, id).await?.budget_usd, Some(usd("90")));
+    assert_eq!(granted.limit().await?, usd("90"));
     Ok(())
 }
 
@@ -310,4 +327,93 @@ async fn a_settlement_that_cannot_see_the_retry_has_to_be_made_again() -> Result
     let error = settle(&mut settler, hold, "0").await.expect_err("refused");
     assert!(error.to_string().contains("could not serialize"), "{error}");
     Ok(())
+}
+
+#[tokio::test]
+async fn a_raise_that_another_grant_stands_on_goes_with_that() -> Result<()> {
+    let granted = Granted::new().await?;
+    granted.cancel().await?;
+    let other = granted.another("60").await?;
+    settle(&granted.db.owner, granted.call().await?, "1").await?;
+    granted.run("retry_task").await?;
+    assert_eq!(granted.limit().await?, usd("60"), "between its calls");
+
+    let end = format!("select devart.cancel_task('{other}'); select devart.delete_task('{other}')");
+    run_sql(&mut granted.db.session().await?, end).await?;
+    granted.assert_asks_anew("20", "10").await
+}
+
+#[tokio::test]
+async fn what_comes_back_to_an_earlier_grant_stays_its_tasks() -> Result<()> {
+    let granted = Granted::new().await?;
+    let hold = granted.call().await?;
+    let other = granted.another("100").await?;
+    granted.call().await?;
+    let retry =
+        format!("select devart.cancel_task('{other}'); select devart.retry_task('{other}')");
+    run_sql(&mut granted.db.session().await?, retry).await?;
+
+    settle(&granted.db.owner, hold, "1").await?;
+    assert_eq!(granted.limit().await?, usd("150"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_an_earlier_grant_has_lost_to_others_keeps_no_void_raise() -> Result<()> {
+    let granted = Granted::new().await?;
+    let owner = &granted.db.owner;
+    settle(owner, granted.call().await?, "1").await?;
+    charge(owner, granted.service, "48", None).await?;
+    let other = granted.another("40").await?;
+
+    let retry =
+        format!("select devart.cancel_task('{other}'); select devart.retry_task('{other}')");
+    run_sql(&mut granted.db.session().await?, retry).await?;
+    assert_eq!(granted.limit().await?, usd("50"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_raise_ends_when_the_limit_is_set_and_takes_nothing_of_later_ones() -> Result<()> {
+    let granted = Granted::new().await?;
+    let (id, mut session) = (granted.service, granted.db.session().await?);
+    granted.cancel().await?;
+    let set = format!("select devart.update_service('{id}', '{{\"budget_usd\": 15}}')");
+    run_sql(&mut session, set).await?;
+    let other = granted.another("150").await?;
+    run_sql(
+        &mut session,
+        format!("select devart.cancel_task('{other}')"),
+    )
+    .await?;
+    granted.db.maintain().await?;
+
+    granted.run("retry_task").await?;
+    assert_eq!(granted.limit().await?, usd("150"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_wrong_charge_puts_the_taking_back_off_until_it_is_corrected() -> Result<()> {
+    let granted = Granted::new().await?;
+    let (owner, hold) = (&granted.db.owner, granted.call().await?);
+    granted.cancel_and_retry().await?;
+    charge_spent(owner, granted.service, "500", None).await?;
+    settle(owner, hold, "0").await?;
+
+    let correction = "select devart.correct_charge(id, 0, 'a typo')
+                      from devart.charges where amount_usd = 500";
+    run_sql(&mut granted.db.session().await?, correction.to_owned()).await?;
+    granted.assert_asks_anew("20", "10").await
+}
+
+#[tokio::test]
+async fn who_retries_and_claims_in_one_transaction_asks_anew_too() -> Result<()> {
+    let granted = Granted::new().await?;
+    granted.run("cancel_task").await?;
+    let (task, agent) = (granted.task, granted.agent);
+    let both =
+        format!("select devart.retry_task('{task}'); select devart.claim_next_task('{agent}')");
+    run_sql(&mut granted.db.session().await?, both).await?;
+    granted.assert_asks_anew("20", "10").await
 }

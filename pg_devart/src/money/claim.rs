@@ -11,7 +11,7 @@ use rust_decimal::Decimal;
 use super::gate::{Ask, Purpose, Verdict};
 use super::payer::Payer;
 use super::reserve::{self, Terms};
-use super::{answer, disabled, usd};
+use super::{answer, disabled, retried, usd};
 use crate::pg::spi::{Session, statement};
 use crate::pg::subtransaction::{self, Failure};
 use crate::row_reader::RowReader;
@@ -93,6 +93,7 @@ impl CostlyTask<'_> {
     ) -> Result<Outcome, Failure> {
         let estimate = usd::amount(self.estimate).ok_or_else(no_amount)?;
         let left = self.left(session, estimate);
+        retried::void_grants(session);
         // Then there is nothing to set aside, nor to ask people for.
         let is_paid = left.is_zero() && !estimate.is_zero();
         let mut refusal = None;

@@ -26,5 +26,6 @@ mod unasked;
 
 pub mod claim;
 pub mod deferrals;
+pub mod retried;
 pub mod settle;
 pub mod usd;

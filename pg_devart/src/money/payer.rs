@@ -3,7 +3,7 @@
 use pgrx::datum::Uuid;
 use rust_decimal::Decimal;
 
-use super::usd;
+use super::{retried, usd};
 use crate::error::Error;
 use crate::isolation;
 use crate::pg::spi::{Row, Session, statement};
@@ -93,6 +93,7 @@ impl Payer {
                 }),
             };
         };
+        retried::void_grants(session);
         isolation::require_same_by_now(IN_HAND, [Some(task_id), None]);
         TASK.with(|statement| {
             let rows = statement.rows(session, &[task_id.into()]);

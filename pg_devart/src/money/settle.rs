@@ -59,10 +59,8 @@ statement!(
 );
 statement!(
     TAKE_BACK,
-    "select devart_private.take_back_returned(
-         h.window_id || h.budget_window_ids, h.task_id, h.created_at, $2)
-     from devart.holds h where h.id = $1",
-    [UUIDOID, NUMERICOID]
+    "select devart_private.take_back_void_raises(u) from unnest($1) u",
+    [UUIDARRAYOID]
 );
 statement!(
     PRESUMED_ROW,
@@ -197,8 +195,9 @@ fn settle(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
         hold,
         settlement,
     };
-    let standing = settling.change_windows();
+    let changed = settling.change_windows();
     settling.record(cost);
+    let standing = settling.follow_up(changed);
     let answer = settling.answer(&standing);
     settling.close(json!({"cost": cost.to_json(), "answer": answer}));
     Ok(answer)
@@ -250,9 +249,17 @@ impl Met {
     }
 }
 
+/// What the settlement met at all of its limits.
+struct Changed {
+    /// None: its window is closed.
+    service: Option<(Standing, Met)>,
+    /// People have raised one of them for a task.
+    is_raised: bool,
+}
+
 impl Settling<'_> {
     /// Budgets first, then the service, then closed windows: the order of locks.
-    fn change_windows(&self) -> Standing {
+    fn change_windows(&self) -> Changed {
         let (mut closed_windows, mut is_raised) = self.settle_budgets();
         let service = self.settle_service();
         match &service {
@@ -260,11 +267,17 @@ impl Settling<'_> {
             None => closed_windows.push(self.hold.window_id),
         }
         self.settle_closed(closed_windows);
-        let may_be_lowered = is_raised && !self.settlement.released.is_zero();
+        Changed { service, is_raised }
+    }
+
+    /// Takes void raises back, for which the ledger must be written; gives how the service stands.
+    fn follow_up(&self, changed: Changed) -> Standing {
+        let may_be_lowered = changed.is_raised && !self.settlement.released.is_zero();
         if may_be_lowered {
-            self.take_back_void_raises();
+            TAKE_BACK.with(|statement| statement.rows(self.session, &[self.limits().into()]).len());
         }
-        service
+        changed
+            .service
             .and_then(|(standing, met)| self.tell_of_service(standing, &met))
             .filter(|_| !may_be_lowered)
             .unwrap_or_else(|| standing_of(self.session, self.hold.service_id))
@@ -287,11 +300,9 @@ impl Settling<'_> {
         })
     }
 
-    /// What comes back of a grant that is void by now is nobody's (353_money_raises.sql).
-    fn take_back_void_raises(&self) {
-        let released = usd::datum(self.settlement.released);
-        let arguments = [self.hold.id.into(), released.into()];
-        TAKE_BACK.with(|statement| statement.rows(self.session, &arguments).len());
+    /// The budgets and the service.
+    fn limits(&self) -> Vec<Uuid> {
+        [&self.hold.budget_ids[..], &[self.hold.service_id]].concat()
     }
 
     /// Settles into the budgets whose window is still open. Gives the windows that are not, and
@@ -401,9 +412,7 @@ impl Settling<'_> {
         let arguments = [self.hold.id.into(), JsonB(settlement).into()];
         CLOSE.with(|statement| statement.rows(self.session, &arguments).len());
         if !self.settlement.released.is_zero() {
-            let mut scopes = self.hold.budget_ids.clone();
-            scopes.push(self.hold.service_id);
-            WAKE.with(|statement| statement.rows(self.session, &[scopes.into()]).len());
+            WAKE.with(|statement| statement.rows(self.session, &[self.limits().into()]).len());
         }
     }
 }

@@ -17,6 +17,7 @@ use super::dependents::DEPENDENTS;
 use super::events::{self, Event};
 use super::{next_mover, reports, runs, sandboxes, trust, waits};
 use crate::by_hand;
+use crate::money::retried;
 use crate::pg::index::Key;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
@@ -251,6 +252,7 @@ fn apply(
     }
     if consequences.reopens_total {
         REOPEN_TOTAL.with(|statement| statement.rows(session, &[task_id.into()]).len());
+        retried::note();
     }
     if consequences.ends_agents_wait {
         waits::end(session, task_id);
