@@ -90,8 +90,19 @@ async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -
     let call =
         json!({"service_id": id, "estimate_usd": 1, "task_id": task_id, "lease_token": lease});
     let step = json!({"lease_token": lease, "effect": "once"});
+    let hold = format!(
+        "/api/charges/{}",
+        hold_of(
+            &work
+                .post("/api/tasks/dispatch", call.clone())
+                .await?
+                .expect(200)
+        )
+    );
     let begun = [
         ("/api/tasks/dispatch".to_owned(), call),
+        (format!("{hold}/dispatched"), json!({})),
+        (format!("{hold}/extend"), json!({"more_usd": 1})),
         (format!("/api/tasks/{task_id}/steps/mail/begin"), step),
     ];
     for (path, body) in &begun {

@@ -35,7 +35,8 @@ drop function if exists devart_private.begin_idempotent(text, text, bytea);
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
 -- something begin (a call, a step that is for once) is given only while that may begin, and to an
--- agent only while it has the task that it was for; if the request names a lease, under that one.
+-- agent only while it has the task that it was for; if the request names a lease, or a hold that
+-- was made under one, under that lease.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
 -- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease
 -- is lost.

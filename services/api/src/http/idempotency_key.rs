@@ -51,7 +51,7 @@ impl IdempotencyKey {
                     .chain_update(body)
                     .finalize()
                     .into(),
-                names_lease: names_lease(body),
+                names_lease: names_lease(body) || names_hold(target),
             },
         });
         Ok(keyed)
@@ -109,6 +109,11 @@ impl Reserved {
         self.transaction.commit().await?;
         Ok(reply.into_response())
     }
+}
+
+/// A hold is made under one lease, and ends with it.
+fn names_hold(target: &str) -> bool {
+    target.starts_with("POST /api/charges/")
 }
 
 fn names_lease(body: &[u8]) -> bool {
