@@ -5406,27 +5406,32 @@ commit;
 -- ---- sql/incremental/0489_void_raises.sql ----
 
 begin;
--- What a limit is still raised by for a task whose grant is void (353_money_raises.sql), until its
--- window closes. Rows are changed with that limit locked.
+-- A raise that is void stays known until it is taken back (353_money_raises.sql), or its window
+-- closes.
 
 set local role devart_owner;
 
-create table devart_private.void_raises (
-    id bigint generated always as identity constraint void_raises_pkey primary key,
-    task_id uuid not null,
-    limit_id uuid not null,
-    window_id uuid not null,
-    -- Not taken back yet.
-    raised_usd devart.window_usd not null,
-    -- What the task left of its grant, less what is taken back.
-    unused_usd devart.window_usd not null,
-    granted_at timestamptz not null,
-    voided_at timestamptz not null default clock_timestamp()
-);
-create index void_raises_window_idx on devart_private.void_raises (window_id, voided_at);
-alter table devart_private.void_raises enable row level security;
+-- From a retry or a deletion until its commit.
+alter table devart_private.granted_raises rename column is_void to is_due;
+alter index devart_private.granted_raises_void_idx rename to granted_raises_due_idx;
+
+alter table devart_private.granted_raises
+    -- Then raised_usd is what is not taken back yet, and the row is changed with its limit locked.
+    add column is_void boolean not null default false,
+    -- The limit without its raises, at the grant.
+    add column base_usd devart.window_usd not null default 0;
+update devart_private.granted_raises r
+set base_usd = l.usd
+from (
+    select b.id, b.budget_usd - b.raised_usd from devart.budgets b
+    union all
+    select s.id, s.budget_usd - s.raised_usd from devart.service_registry s) l (id, usd)
+where l.id = r.limit_id and l.usd is not null;
+alter table devart_private.granted_raises alter column base_usd drop default;
+
+create index granted_raises_window_idx on devart_private.granted_raises (window_id, is_void);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '6c3f0d973d22d02645f52f347730c2666e7657577a3495ec0504d5858aae89e2');
+insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', 'c3993d388ebd584e855139fa6b97175f2ffa5be7ce1e75e18d532e6084f7a872');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -7784,7 +7789,8 @@ drop function if exists devart_private.begin_idempotent(text, text, bytea);
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
 -- A second request with the same key waits here until the first one is decided. An answer that let
 -- something begin (a call, a step that is for once) is given only while that may begin, and to an
--- agent only while it has the task that it was for; if the request names a lease, under that one.
+-- agent only while it has the task that it was for; if the request names a lease, or a hold that
+-- was made under one, under that lease.
 -- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
 -- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease
 -- is lost.
@@ -13150,7 +13156,7 @@ $$;
 create or replace function devart_private.archive_window(p_limit devart_private.money_limit)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    delete from devart_private.void_raises r where r.window_id = p_limit.window_id;
+    delete from devart_private.granted_raises r where r.window_id = p_limit.window_id and r.is_void;
     insert into devart.budget_windows (
         id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
     ) values (
@@ -13739,15 +13745,12 @@ begin
            h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.unhold(p_ids, false);
-    perform devart_private.take_back_returned(
-        h.window_id || h.budget_window_ids, h.task_id, h.created_at, h.amount_usd)
-    from devart.holds h
-    where h.id = any (p_ids) and exists (select from devart_private.void_raises);
 
     for v_scope_id in
         select distinct u from devart.holds h, unnest(h.service_id || h.budget_ids) u
         where h.id = any (p_ids)
     loop
+        perform devart_private.take_back_void_raises(v_scope_id);
         perform devart_private.wake_waiting(v_scope_id);
     end loop;
     return v_count;
@@ -14876,13 +14879,11 @@ begin
 end
 $$;
 
-drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
-
--- Adds p_by to what the windows of a charge have spent, which are locked with their limits; and
--- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
--- raises are taken back, the end of a suspension, and that tasks go which wait for money.
+-- Adds p_by to what these windows have spent, which are locked with their limits; and lets follow
+-- what follows: alerts and suspensions when it is more; when it is less, that void raises are taken
+-- back, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
-    p_charge devart.charges, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
+    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -14890,18 +14891,17 @@ begin
     update devart.budgets b set spent_usd = b.spent_usd + p_by
     where b.id = any (p_budget_ids);
     update devart.service_registry s set spent_usd = s.spent_usd + p_by
-    where s.id = p_charge.service_id and s.window_id = any (p_window_ids);
+    where s.id = p_service_id and s.window_id = any (p_window_ids);
     update devart.budget_windows w set spent_usd = w.spent_usd + p_by
     where w.id = any (p_window_ids);
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_returned(p_window_ids, p_charge.task_id, coalesce(
-            (select h.created_at from devart.holds h where h.id = p_charge.hold_id),
-            p_charge.created_at), -p_by);
-        perform devart_private.service_relieved(p_charge.service_id);
+        perform devart_private.take_back_void_raises(u.id)
+        from unnest(p_budget_ids || p_service_id) as u (id);
+        perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
-        from unnest(p_budget_ids || p_charge.service_id) as u (id);
+        from unnest(p_budget_ids || p_service_id) as u (id);
     end if;
 end
 $$;
@@ -15013,7 +15013,8 @@ begin
     if v_amount <> v_before then
         v_adjustment_id := devart_private.record_correction(
             v_charge, v_before, v_amount - v_before, btrim(correct_charge.reason));
-        perform devart_private.adjust_windows(v_charge, v_budgets, v_windows, v_amount - v_before);
+        perform devart_private.adjust_windows(
+            v_charge.service_id, v_budgets, v_windows, v_amount - v_before);
     end if;
     update devart.holds h
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)
@@ -15230,7 +15231,7 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.end_budget_wait(old.id);
     perform devart_private.end_holds_of_task(old.id);
-    delete from devart_private.granted_raises r where r.task_id = old.id;
+    perform devart_private.void_grants_at_commit(old.id);
     -- Unless the lines of others go on there.
     delete from devart_private.task_lines l
     where l.task_id = old.id
@@ -15507,25 +15508,45 @@ declare
 begin
     v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
-        select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)
+        select r.limit_id from devart_private.granted_raises r
+        where r.task_id = any (p_task_ids) and not r.is_void
         union
         select unnest(h.service_id || h.budget_ids) from devart.holds h where h.id = any (v_holds));
     if v_limits <> '{}' then
         perform devart_private.lock_budgets(v_limits, true);
         perform devart_private.lock_services(v_limits, true);
         perform devart_private.release_holds(v_holds, 'RELEASED');
-        perform devart_private.take_back_raises(p_task_ids);
+        perform devart_private.void_raises_of(p_task_ids, v_limits);
     end if;
 end
+$$;
+
+-- For all tasks of a transaction at once: who retries or deletes many locks their limits in order,
+-- and for a moment only.
+create or replace function devart_private.void_grants_at_commit(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart_private.granted_raises r set is_due = true
+    where r.task_id = p_task_id and not r.is_void;
+end
+$$;
+
+-- Also before the commit, when the transaction spends (pg_devart/src/money/retried.rs).
+create or replace function devart_private.void_due_grants()
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.void_grants(array(
+        select r.task_id from devart_private.granted_raises r where r.is_due))
 $$;
 
 -- What was granted was for the life that the task had then, however it gets another.
 create or replace function devart_private.retried_tasks_after_insert()
 returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
+set search_path = pg_catalog, pg_temp as $$
 begin
-    update devart_private.granted_raises r set is_void = true where r.task_id = new.task_id;
+    perform devart_private.void_grants_at_commit(new.task_id);
     return null;
 end
 $$;
@@ -15533,15 +15554,12 @@ $$;
 create or replace trigger retried_tasks_after_insert after insert on devart_private.retried_tasks
     for each row execute function devart_private.retried_tasks_after_insert();
 
--- At the commit, and for all of its tasks at once: who retries many locks their limits in order,
--- and for a moment only.
 create or replace function devart_private.granted_raises_after_void()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if exists (select from devart_private.granted_raises r where r.id = new.id) then
-        perform devart_private.void_grants(array(
-            select r.task_id from devart_private.granted_raises r where r.is_void));
+    if exists (select from devart_private.granted_raises r where r.id = new.id and r.is_due) then
+        perform devart_private.void_due_grants();
     end if;
     return null;
 end
@@ -15549,17 +15567,35 @@ $$;
 
 drop trigger if exists granted_raises_after_void on devart_private.granted_raises;
 create constraint trigger granted_raises_after_void
-    after update of is_void on devart_private.granted_raises deferrable initially deferred
-    for each row execute function devart_private.granted_raises_after_void();
+    after update of is_due on devart_private.granted_raises deferrable initially deferred
+    for each row when (new.is_due) execute function devart_private.granted_raises_after_void();
 reset role;
 commit;
 
 -- ---- sql/idempotent/353_money_raises.sql ----
 
 begin;
--- Limits come down again when what they were raised by for a task is void (352_money_grants.sql):
--- at once by what is free, and later by what comes back of calls that were made meanwhile. The
--- callers have locked the limits.
+-- Limits are raised for single tasks (431_approval_budget.sql), and come down again when that is
+-- void (352_money_grants.sql): at once by what is free, and by the rest whenever money comes back.
+-- Nobody asks whose money that is. The callers have locked the limits.
+
+drop function if exists devart_private.take_back_raises(uuid[]);
+
+-- How a service or a budgets row stands: what it is without its raises, and what is free.
+create or replace function devart_private.standing_of_limit(
+    p_id uuid, out window_id uuid, out base_usd numeric, out raised_usd numeric,
+    out free_usd numeric
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select b.window_id, b.budget_usd - b.raised_usd, b.raised_usd,
+        b.budget_usd - b.spent_usd - b.held_usd
+    from devart.budgets b where b.id = p_id
+    union all
+    select s.window_id, s.budget_usd - s.raised_usd, s.raised_usd,
+        s.budget_usd - s.spent_usd - s.held_usd
+    from devart.service_registry s where s.id = p_id
+$$;
 
 -- What calls that a task has begun since then have spent in the window of a limit, or hold there.
 create or replace function devart_private.used_by_task(
@@ -15577,106 +15613,113 @@ set search_path = pg_catalog, pg_temp as $$
         having min(c.created_at) >= p_since) u
 $$;
 
--- Lowers a limit by what a task left unused of its raise, by p_most_usd at most, and as far as the
--- money is free and nobody has set the limit since. Returns by how much.
-create or replace function devart_private.take_back_raise(
-    p_raise devart_private.void_raises, p_most_usd numeric
+-- What tasks that have not ended have left of their grants in a window.
+create or replace function devart_private.unused_grants(p_window_id uuid)
+returns table (id bigint, usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.id, greatest(
+        0, r.granted_usd - devart_private.used_by_task(r.task_id, r.window_id, r.granted_at))
+    from devart_private.granted_raises r join devart.tasks t on t.id = r.task_id
+    where r.window_id = p_window_id and not r.is_void
+      and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+$$;
+
+-- Raises a limit by p_missing_usd, if anything is missing, so that a task has p_granted_usd.
+create or replace function devart_private.raise_for_task(
+    p_limit_id uuid, p_task_id uuid, p_missing_usd numeric, p_granted_usd numeric
 )
-returns numeric language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_usd numeric := greatest(0, (
-        select least(p_most_usd, p_raise.raised_usd, p_raise.unused_usd, l.usd) from (
-            select least(b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd)
-            from devart.budgets b where b.id = p_raise.limit_id
-            union all
-            select least(s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd)
-            from devart.service_registry s where s.id = p_raise.limit_id) l (usd)));
-begin
-    if v_usd > 0 then
-        perform devart_private.raise_limit(p_raise.limit_id, -v_usd);
-    end if;
-    update devart_private.void_raises r
-    set raised_usd = r.raised_usd - v_usd, unused_usd = p_raise.unused_usd - v_usd
-    where r.id = p_raise.id;
-    delete from devart_private.void_raises r where r.id = p_raise.id and r.raised_usd = 0;
-    return v_usd;
-end
-$$;
-
--- Of these limits, the windows that are open. Their rows are written: a transaction that cannot see
--- which raises are void then fails with 40001 when it gives money back.
-create or replace function devart_private.touch_limits(p_ids uuid[])
-returns uuid[] language sql
-set search_path = pg_catalog, pg_temp as $$
-    with budgets as (
-        update devart.budgets b set held_usd = b.held_usd where b.id = any (p_ids)
-        returning b.window_id
-    ), services as (
-        update devart.service_registry s set held_usd = s.held_usd where s.id = any (p_ids)
-        returning s.window_id
-    )
-    select array(table budgets union all table services)
-$$;
-
--- Voids what limits were raised by for these tasks, and takes back what is free of it.
-create or replace function devart_private.take_back_raises(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_open uuid[] := devart_private.touch_limits(array(
-        select r.limit_id from devart_private.granted_raises r where r.task_id = any (p_task_ids)));
-    v_raise devart_private.void_raises;
+    v_limit record := devart_private.standing_of_limit(p_limit_id);
 begin
-    for v_raise in
-        with gone as (
-            delete from devart_private.granted_raises r where r.task_id = any (p_task_ids)
-            returning r.*)
-        insert into devart_private.void_raises (
-            task_id, limit_id, window_id, raised_usd, unused_usd, granted_at)
-        select r.task_id, r.limit_id, r.window_id, sum(r.raised_usd),
-            greatest(0, sum(r.granted_usd)
-                - devart_private.used_by_task(r.task_id, r.window_id, min(r.granted_at))),
-            min(r.granted_at)
-        from gone r where r.window_id = any (v_open)
-        group by r.task_id, r.limit_id, r.window_id
-        returning *
-    loop
-        perform devart_private.take_back_raise(v_raise, v_raise.raised_usd);
-    end loop;
+    if p_missing_usd > 0 then
+        -- What others had left is gone, or this task's now. Who has a row locked is voiding it.
+        update devart_private.granted_raises r set granted_usd = r.granted_usd - u.usd
+        from (
+            select u.id, u.usd from devart_private.unused_grants(v_limit.window_id) u
+            join devart_private.granted_raises l on l.id = u.id
+            where u.usd > 0 for no key update of l skip locked) u
+        where r.id = u.id;
+        perform devart_private.raise_limit(p_limit_id, p_missing_usd);
+    end if;
+    if p_missing_usd > 0 or v_limit.raised_usd > 0 then
+        insert into devart_private.granted_raises (
+            task_id, limit_id, window_id, raised_usd, granted_usd, base_usd)
+        values (p_task_id, p_limit_id, v_limit.window_id, greatest(p_missing_usd, 0),
+                p_granted_usd, v_limit.base_usd);
+    end if;
 end
 $$;
 
--- A call that began at p_began_at has given p_usd back to these windows. If it had the money of a
--- raise that is void by now, their limits come down: it was a call of that task, or it took what
--- that left. What people granted another task stays. Called before waiting tasks are let go.
-create or replace function devart_private.take_back_returned(
-    p_window_ids uuid[], p_task_id uuid, p_began_at timestamptz, p_usd numeric
-)
+-- The void raises in a window, the newest first, with what the limit has of each: p_raised_usd of
+-- all raises, as older ones ended when somebody set it.
+create or replace function devart_private.void_raises(p_window_id uuid, p_raised_usd numeric)
+returns table (id bigint, usd numeric, base_usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select v.id, v.usd, v.base_usd from (
+        select r.id, r.is_void, r.base_usd, r.raised_usd
+            + least(0, p_raised_usd - sum(r.raised_usd) over (order by r.id desc)) as usd
+        from devart_private.granted_raises r where r.window_id = p_window_id) v
+    where v.is_void and v.usd > 0 order by v.id desc
+$$;
+
+-- Lowers a limit by its void raises, as far as money is free. What people have granted other tasks
+-- stays free, and so does what they have added to the limit since a raise.
+create or replace function devart_private.take_back_void_raises(p_limit_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_window_id uuid;
-    v_left_usd numeric;
-    v_raise devart_private.void_raises;
+    v_limit record;
+    v_raise record;
+    v_free_usd numeric;
+    v_usd numeric;
+    v_taken_usd numeric := 0;
 begin
-    foreach v_window_id in array p_window_ids loop
-        v_left_usd := p_usd;
-        for v_raise in
-            select r.* from devart_private.void_raises r
-            where r.window_id = v_window_id and p_began_at between r.granted_at and r.voided_at
-              and (r.task_id = p_task_id or r.unused_usd > 0 and not exists (
-                  select from devart_private.granted_raises g
-                  where g.task_id = p_task_id and g.window_id = v_window_id))
-            order by r.task_id = p_task_id desc, r.id
-        loop
-            if v_raise.task_id = p_task_id then
-                v_raise.unused_usd := v_raise.unused_usd + p_usd;
-            end if;
-            v_left_usd := v_left_usd - devart_private.take_back_raise(v_raise, v_left_usd);
-        end loop;
+    -- All null for a budget that was deleted.
+    select * into v_limit from devart_private.standing_of_limit(p_limit_id);
+    if not coalesce(v_limit.raised_usd > 0 and v_limit.free_usd > 0, false) or not exists (
+        select from devart_private.granted_raises r
+        where r.window_id = v_limit.window_id and r.is_void
+          and v_limit.base_usd - r.base_usd < v_limit.free_usd
+    ) then
+        return;
+    end if;
+    select v_limit.free_usd - coalesce(sum(u.usd), 0) into v_free_usd
+    from devart_private.unused_grants(v_limit.window_id) u;
+    for v_raise in
+        select * from devart_private.void_raises(v_limit.window_id, v_limit.raised_usd)
+    loop
+        v_usd := least(v_raise.usd,
+            v_free_usd - v_taken_usd - greatest(0, v_limit.base_usd - v_raise.base_usd));
+        exit when v_usd <= 0;
+        update devart_private.granted_raises r set raised_usd = r.raised_usd - v_usd
+        where r.id = v_raise.id;
+        v_taken_usd := v_taken_usd + v_usd;
     end loop;
+    if v_taken_usd > 0 then
+        delete from devart_private.granted_raises r
+        where r.window_id = v_limit.window_id and r.is_void and r.raised_usd = 0;
+        perform devart_private.raise_limit(p_limit_id, -v_taken_usd);
+    end if;
+end
+$$;
+
+-- Voids what these limits were raised by for these tasks, and takes back what is free of it.
+create or replace function devart_private.void_raises_of(p_task_ids uuid[], p_limit_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.granted_raises r
+    where r.task_id = any (p_task_ids) and not r.is_void and (r.raised_usd = 0
+        or r.window_id is distinct from (devart_private.standing_of_limit(r.limit_id)).window_id);
+    update devart_private.granted_raises r set is_void = true, is_due = false
+    where r.task_id = any (p_task_ids) and not r.is_void;
+    -- So a transaction that cannot see this fails with 40001 when it gives money back.
+    update devart.budgets b set held_usd = b.held_usd where b.id = any (p_limit_ids);
+    update devart.service_registry s set held_usd = s.held_usd where s.id = any (p_limit_ids);
+    perform devart_private.take_back_void_raises(l.id) from unnest(p_limit_ids) l (id);
 end
 $$;
 reset role;
@@ -20908,22 +20951,17 @@ declare
     v_raise record;
 begin
     for v_raise in
-        select b.id, b.window_id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
         from devart.budgets b
         where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
           and b.hard_limit
         union all
         -- A suspension ends only with room for more than nothing.
-        select s.id, s.window_id,
-            s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        select s.id, s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
         from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
     loop
-        if v_raise.usd > 0 then
-            perform devart_private.raise_limit(v_raise.id, v_raise.usd);
-            insert into devart_private.granted_raises (
-                task_id, limit_id, window_id, raised_usd, granted_usd)
-            values (p_wait.task_id, v_raise.id, v_raise.window_id, v_raise.usd, p_wait.needed_usd);
-        end if;
+        perform devart_private.raise_for_task(
+            v_raise.id, p_wait.task_id, v_raise.usd, p_wait.needed_usd);
     end loop;
 end
 $$;
