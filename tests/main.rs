@@ -56,6 +56,7 @@ mod database_urls;
 mod dead_connections;
 mod deferrals;
 mod dependencies;
+mod dependency_chains;
 mod dependency_races;
 mod estimates;
 mod exact_actions;

@@ -1,0 +1,86 @@
+//! Long chains of dependencies: the work for them grows no faster than they do.
+
+use anyhow::Result;
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::support::looks::looks;
+use crate::support::queue::{create, create_many};
+use crate::support::{Database, run_sql, sqlstate};
+
+#[tokio::test]
+async fn a_chain_of_ten_thousand_is_made_and_cancelled() -> Result<()> {
+    let db = Database::create().await?;
+    sqlx::raw_sql(
+        "do $$
+         declare
+             v_last uuid;
+         begin
+             for i in 1..10000 loop
+                 v_last := (devart.create_task(
+                     'link', depends_on => array_remove(array[v_last], null))).id;
+             end loop;
+         end $$;
+         select devart.cancel_task((select id from devart.tasks order by id limit 1));",
+    )
+    .execute(&db.owner)
+    .await?;
+    let cancelled: i64 =
+        sqlx::query_scalar("select count(*) from devart.tasks where status = 'CANCELLED'")
+            .fetch_one(&db.owner)
+            .await?;
+    assert_eq!(cancelled, 10_000);
+    Ok(())
+}
+
+#[tokio::test]
+async fn who_links_tasks_to_a_chain_does_not_walk_it_for_each() -> Result<()> {
+    for level in ["read committed", "repeatable read", "serializable"] {
+        let db = Database::create().await?;
+        create_many(&db.owner, 500).await?;
+        let mut session = db.session().await?;
+        let link = format!(
+            "begin isolation level {level};
+             insert into devart.task_dependencies (task_id, depends_on)
+             select * from (select id, lag(id) over (order by id) from devart.tasks) l
+             where l.lag is not null order by l.id"
+        );
+        run_sql(&mut session, link).await?;
+        let work: i64 = sqlx::query_scalar(
+            "select sum(idx_scan + n_tup_upd)::bigint from pg_stat_xact_user_tables
+             where relname in ('task_dependencies', 'dependency_order')",
+        )
+        .fetch_one(&mut session)
+        .await?;
+        assert!(work < 500 * 10, "{level}: {work}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn nor_when_something_depends_on_each_of_them_and_a_long_circle_is_found() -> Result<()> {
+    for order in ["asc", "desc"] {
+        let db = Database::create().await?;
+        create_many(&db.owner, 500).await?;
+        let chain: Vec<Uuid> = sqlx::query_scalar("select id from devart.tasks order by id")
+            .fetch_all(&db.owner)
+            .await?;
+        let last = create(&db.owner, json!({"title": "last", "depends_on": chain})).await?;
+        let mut session = db.session().await?;
+        let link = format!(
+            "insert into devart.task_dependencies (task_id, depends_on)
+             select * from (select id, lag(id) over (order by id) from devart.tasks) l
+             where l.lag is not null and l.id <> '{last}' order by l.id {order}"
+        );
+        let indexes = ["task_dependencies_pkey", "task_dependencies_depends_on_idx"];
+        let work = looks(&mut session, &indexes, &link).await?;
+        assert!(work < 500 * 50, "{order}: {work}");
+
+        run_sql(&mut session, link).await?;
+        let circle = sqlx::query("insert into devart.task_dependencies values ($1, $2)")
+            .bind(chain.first())
+            .bind(chain.last());
+        assert_eq!(sqlstate(&circle.execute(&mut session).await), "22023");
+    }
+    Ok(())
+}
