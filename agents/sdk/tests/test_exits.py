@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import contextvars
 import gc
+import os
 import re
 import signal
 import socket
@@ -461,6 +462,29 @@ def test_the_callers_own_exit_ends_the_loop_although_a_handler_woke_it(
         RUNS[loop_name](work())
     assert api.asked("report-failure") == []
     assert api.asked("release") == [{"lease_token": token}]
+
+
+@_with_each_loop
+def test_so_does_that_at_the_end_of_the_callers_own_child(api: StandIn, loop_name: str) -> None:
+    api.offer()
+
+    async def work() -> None:
+        protocol = type("Leaving", (asyncio.SubprocessProtocol,), {"process_exited": _exit})
+        child: asyncio.SubprocessTransport
+        child, _ = await asyncio.get_running_loop().subprocess_exec(
+            protocol, "sleep", "60", stdin=None, stdout=None, stderr=None
+        )
+
+        async def handle(_: Task) -> None:
+            os.kill(child.get_pid(), signal.SIGKILL)
+            await asyncio.sleep(_PATIENCE_SECONDS)
+
+        with contextlib.closing(child):
+            async with AsyncAgentSDK(api.url, "dva_key") as sdk:
+                await sdk.start_consuming(handle, max_tasks=1)
+
+    with pytest.raises(SystemExit):
+        RUNS[loop_name](work())
 
 
 @_with_each_loop

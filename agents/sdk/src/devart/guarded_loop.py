@@ -145,7 +145,10 @@ class _LoopGuard:
     def _of_the_thread(self) -> Exited | None:
         if asyncio._get_running_loop() is self._loop or not self.of_threads.consumers:
             return None
-        return None if threading.current_thread() is threading.main_thread() else self.of_threads
+        thread = threading.current_thread()
+        # In the second asyncio waits for a child, and a handler's protocol for that is guarded.
+        is_the_programs = thread is threading.main_thread() or "waitpid-" in thread.name
+        return None if is_the_programs else self.of_threads
 
     def _of_the_callback(
         self, callback: object, last_argument: tuple[object, ...], context: Context | None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+from collections import deque
 from contextlib import suppress
 from typing import Any
 
@@ -20,6 +21,8 @@ _OF_A_PROTOCOL = frozenset(
     for name in dir(kind)
     if not name.startswith("_")
 )
+# After one step of a handler; with more connections the others have their turn after later steps.
+_MAX_LOOKS = 8
 
 
 class GuardedFactory(Guarded):
@@ -36,7 +39,7 @@ class _GuardedConnectionMade(Guarded):
     def __call__(self, /, *given: Any, **named: Any) -> Any:
         if not isinstance(transports := self.exited.after_each_call, _Transports):
             self.exited.after_each_call = transports = _Transports(self.exited)
-        transports.open.update(given[:1])
+        transports.open.extendleft(given[:1])
         return super().__call__(*given, **named)
 
 
@@ -45,10 +48,12 @@ class _Transports:
 
     def __init__(self, exited: Exited) -> None:
         self._exited = exited
-        self.open: set[Any] = set()
+        self.open: deque[Any] = deque()
 
     def __call__(self) -> None:
-        self.open = {transport for transport in self.open if self._look_at(transport)}
+        for _ in range(min(len(self.open), _MAX_LOOKS)):
+            if self._look_at(transport := self.open.popleft()):
+                self.open.append(transport)
 
     def _look_at(self, transport: Any) -> bool:
         """Guard the transport's protocol, and return whether to look again."""
