@@ -9,7 +9,9 @@ import asyncio
 import atexit
 import contextlib
 import multiprocessing
+import os
 import re
+import resource
 import signal
 import sys
 import time
@@ -95,6 +97,21 @@ async def keep_the_interpreter_and_the_loop(task: Task) -> None:
     keep_the_interpreter(task)
 
 
+def look_for_children(_: Task) -> None:
+    """Say whether there is a child to wait for."""
+    try:
+        _say(f"children: {os.waitpid(-1, os.WNOHANG)}")
+    except ChildProcessError:
+        _say("no children")
+
+
+def _open_many_descriptors() -> None:
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 2048), most))
+    for _ in range(1100):
+        os.open(os.devnull, os.O_RDONLY)
+
+
 def work_in_child(task: Task) -> None:
     """Do the same in another process, for which Python waits at its end."""
     child = multiprocessing.get_context("spawn").Process(
@@ -117,6 +134,8 @@ _HANDLERS = {
     "child": work_in_child,
     "atexit": work_and_leave_more,
     "interpreter": keep_the_interpreter,
+    "crowded": keep_the_interpreter,
+    "reaping": look_for_children,
 }
 _ASYNC_HANDLERS = {
     "async_sdk": work_in_thread,
@@ -139,6 +158,8 @@ async def _consume(api_url: str, api_key: str, kind: str) -> None:
 
 def main(api_url: str, api_key: str, kind: str, rabbitmq_url: str | None = None) -> None:
     """Run until a signal comes."""
+    if kind == "crowded":
+        _open_many_descriptors()
     if kind in _ASYNC_HANDLERS:
         asyncio.run(_consume(api_url, api_key, kind))
         return

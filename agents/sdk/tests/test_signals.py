@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 import signal
+import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -16,6 +18,8 @@ from exiting_agent import PLACES
 from loops import RUNS
 from meddling_agent import WAYS
 from stand_in import StandIn
+
+from devart import standby_process
 
 
 class AgentProcess:
@@ -38,9 +42,13 @@ class AgentProcess:
         self.send(signal.SIGTERM)
 
     def standby(self) -> int:
-        """Return the id of its only child."""
-        process_id = self._process.pid
-        return int(Path(f"/proc/{process_id}/task/{process_id}/children").read_text())
+        """Return the id of the process that stands by for it."""
+        mark = f"standby_process.py\0{self._process.pid}\0".encode()
+        for command in Path("/proc").glob("[0-9]*/cmdline"):
+            with suppress(OSError):  # it has ended
+                if mark in command.read_bytes():
+                    return int(command.parent.name)
+        pytest.fail("nothing stands by")
 
     def exit_status(self) -> int:
         return self._process.wait(timeout=60)
@@ -136,7 +144,7 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
         process.end()
 
 
-@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async"])
+@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async", "crowded"])
 def test_a_second_signal_ends_the_process_while_its_interpreter_is_kept(
     admin: Admin, agent: Agent, start_agent: Callable[..., AgentProcess], kind: str
 ) -> None:
@@ -170,6 +178,34 @@ def test_the_standby_of_a_killed_agent_ends_and_gives_nothing_back(
         process.end()
     eventually(lambda: _has_ended(standby))
     assert api.asked("release") == []
+
+
+@pytest.mark.parametrize(("between", "acts"), [(b"\n", True), (b'\n["count_anew"]\n', False)])
+def test_the_standby_counts_the_signals_of_one_run(
+    monkeypatch: pytest.MonkeyPatch, between: bytes, acts: bool
+) -> None:
+    (wakeup, signals), (line, notes) = socket.socketpair(), socket.socketpair()
+    monkeypatch.setattr(standby_process, "_WAKEUP", wakeup.fileno())
+    monkeypatch.setattr(standby_process, "_LINE", line.fileno())
+    with wakeup, signals, line, notes:
+        agent, signal_number = standby_process._Agent(os.getpid()), bytes([signal.SIGTERM])
+        for way, sent in [
+            (signals, signal_number),
+            (notes, b'["forget", "a lease"]' + between),
+            (signals, signal_number),
+        ]:
+            way.send(sent)
+            agent.follow()
+        assert agent.stays_although_told_twice(0) == acts
+
+
+def test_the_standby_is_no_child_that_a_handler_would_wait_for(api: StandIn) -> None:
+    api.offer()
+    process = AgentProcess(api.url, "dva_key", "reaping")
+    try:
+        process.wait_for_line("no children")
+    finally:
+        process.end()
 
 
 def test_signals_are_heard_when_the_standby_has_died(

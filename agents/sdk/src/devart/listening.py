@@ -49,6 +49,8 @@ def listen(tell: Tell) -> Iterator[Standby]:
     try:
         if len(listeners) == 1:
             _standbys[os.getpid()] = listening.enter_context(_signals_to(listeners))
+        else:
+            _standbys[os.getpid()].count_anew()
         yield _standbys[os.getpid()]
     finally:
         listeners.remove(tell)

@@ -22,6 +22,7 @@ _log = get_logger("devart.standby")
 
 _PROGRAM = Path(__file__).with_name("standby_process.py")
 _PATIENCE_SECONDS = 5.0
+_NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)
 
 
 class Standby:
@@ -34,58 +35,75 @@ class Standby:
         self._signals = signals
         self._process_id = os.getpid()
         self._lock = threading.Lock()
-        self._notes, theirs = socket.socketpair()
-        self._notes.settimeout(_PATIENCE_SECONDS)
+        self._line, theirs = socket.socketpair()
+        self._line.settimeout(_PATIENCE_SECONDS)
+        signals.settimeout(None)
         with theirs:
             self._process = _start(signals, theirs)
 
+    def count_anew(self) -> None:
+        """Tell that a run begins, for which the next signal is the first."""
+        self._tell("count_anew")
+
     def note(self, api_url: str, api_key: str, task_id: str, lease_token: str) -> None:
         """Tell of a task that is in hand."""
-        self._tell([lease_token, [api_url, api_key, task_id]])
+        self._tell("note", lease_token, api_url, api_key, task_id)
 
     def forget(self, lease_token: str) -> None:
         """Tell that a task is not in hand any more."""
-        self._tell([lease_token, None])
+        self._tell("forget", lease_token)
 
     def signal_numbers(self) -> Iterator[int]:
         """Yield what is written to the wakeup descriptor, until that is shut down."""
-        if self._process is not None and self._process.stdout is not None:
-            with self._process:
-                while number := self._process.stdout.read(1):
-                    yield number[0]
+        yield from _bytes_of(self._line)
         with self._lock:
-            self._notes.close()
+            self._line.close()
         with self._signals:
-            while number := self._signals.recv(1):
-                yield number[0]
+            yield from _bytes_of(self._signals)
+        if self._process is not None:
+            self._process.wait()
 
-    def _tell(self, note: object) -> None:
-        if self._process is None or self._process_id != os.getpid():
+    def _tell(self, *words: str) -> None:
+        if self._process_id != os.getpid():
             return
-        with self._lock:
+        with self._lock, suppress(OSError):  # it has ended
             try:
-                self._notes.sendall(json.dumps(note).encode() + b"\n")
-            except OSError:  # it must not act on what it knew before
-                self._notes.close()
-                with suppress(OSError):
-                    self._process.kill()
+                self._line.sendall(json.dumps(words).encode() + b"\n", _NO_SIGPIPE)
+            except TimeoutError:  # it must not act on what it knew before
+                self._line.shutdown(socket.SHUT_RDWR)
 
 
-def _start(signals: socket.socket, notes: socket.socket) -> subprocess.Popen[bytes] | None:
+def _bytes_of(source: socket.socket) -> Iterator[int]:
+    while True:
+        try:
+            if not (read := source.recv(1)):
+                return
+        except TimeoutError:
+            continue
+        except ConnectionError:
+            return
+        yield read[0]
+
+
+def _start(signals: socket.socket, line: socket.socket) -> subprocess.Popen[bytes] | None:
     # In a frozen or embedded Python the executable is another program.
     is_python = Path(sys.executable or "").name.lower().startswith(("python", "pypy"))
     if os.name != "posix" or not is_python or not _PROGRAM.is_file():
         return None
-    arguments = [_PROGRAM, os.getpid(), signals.fileno(), *sys.path, _PROGRAM.parents[1]]
+    arguments = [_PROGRAM, os.getpid(), *sys.path, _PROGRAM.parents[1]]
     try:
-        return subprocess.Popen(
+        process = subprocess.Popen(
             [sys.executable, "-S", *map(str, arguments)],
-            stdin=notes.fileno(),
-            stdout=subprocess.PIPE,
-            bufsize=0,
-            pass_fds=[signals.fileno()],
+            stdin=signals.fileno(),
+            stdout=line.fileno(),
+            env={name: value for name, value in os.environ.items() if name != "PYTHONPATH"},
             start_new_session=True,
         )
     except OSError as error:
         _log.warning("no signal is heard while a handler keeps the interpreter: %s", error)
         return None
+    # It goes on in a child of its own: a handler that waits for any child must not meet it.
+    if os.getpid() != 1:
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(_PATIENCE_SECONDS)
+    return process

@@ -1,8 +1,8 @@
-"""The program that standby.py starts: PROCESS_ID DESCRIPTOR PATH...
+"""The program that standby.py starts: PROCESS_ID PATH...
 
-It reads the numbers of signals from the descriptor, and passes them on to standard output. Standard
-input has a line of JSON for each lease that begins or ends. Until it acts it imports little, so
-that it stays small; then it uses the agent's `sys.path`.
+It reads the numbers of signals from standard input, and passes them on to standard output. That is
+a socket, from which it reads what `Standby` tells, in lines of JSON. Until it acts it imports
+little, so that it stays small; then it uses the agent's `sys.path`.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ import time
 from contextlib import suppress
 
 _SIGNALS = (signal.SIGINT, signal.SIGTERM)
+_WAKEUP, _LINE = 0, 1
 _TICK_SECONDS = 0.25
 # How long the agent has to give its tasks back by itself, and then to end.
 _GIVING_BACK_SECONDS = 2.0
@@ -27,52 +28,51 @@ _ENDING_SECONDS = 5.0
 class _Agent:
     """What is known of the process that started this one."""
 
-    def __init__(self, process_id: int, signals: int) -> None:
+    def __init__(self, process_id: int) -> None:
         self.process_id = process_id
-        self._signals = signals
-        self._open = {signals, sys.stdin.fileno()}
+        self.in_hand: dict[str, list[str]] = {}
+        self._open = {_WAKEUP, _LINE}
         self._unread = b""
         self._stop_signals = 0
-        self.in_hand: dict[str, list[str]] = {}
 
-    @property
-    def is_done(self) -> bool:
-        """Whether it has ended, or neither listens to signals nor has a task."""
-        # A process that it has forked may keep the descriptors open.
-        if os.getppid() != self.process_id or sys.stdin.fileno() not in self._open:
-            return True
-        return self._signals not in self._open and not self.in_hand
+    def is_at_work(self) -> bool:
+        """Whether it lives, and listens to signals or has a task."""
+        try:
+            os.kill(self.process_id, 0)  # a process that it has forked may keep the sockets open
+        except OSError:
+            return False
+        return _LINE in self._open and (_WAKEUP in self._open or bool(self.in_hand))
 
-    @property
-    def is_told_twice(self) -> bool:
-        """Whether it has got a second SIGINT or SIGTERM."""
-        return self._stop_signals > 1
+    def stays_although_told_twice(self, seconds: float) -> bool:
+        """Whether it has got a second signal, and is at work for that long yet."""
+        end = time.monotonic() + seconds
+        while self._stop_signals > 1 and self.is_at_work():
+            if time.monotonic() > end:
+                return True
+            self.follow()
+        return False
 
     def follow(self) -> None:
         """Take in what comes within a moment."""
         for descriptor in select.select(self._open, [], [], _TICK_SECONDS)[0]:
             if not (read := os.read(descriptor, 65536)):
                 self._open.remove(descriptor)
-            elif descriptor == self._signals:
+            elif descriptor == _WAKEUP:
                 self._stop_signals += sum(number in _SIGNALS for number in read)
-                os.write(sys.stdout.fileno(), read)
+                os.write(_LINE, read)
             else:
                 *lines, self._unread = (self._unread + read).split(b"\n")
                 for line in lines:
-                    self._take_note(*json.loads(line))
+                    self._hear(json.loads(line))
 
-    def is_done_within(self, seconds: float) -> bool:
-        """Follow it for that long at most."""
-        end = time.monotonic() + seconds
-        while not self.is_done and time.monotonic() < end:
-            self.follow()
-        return self.is_done
-
-    def _take_note(self, lease_token: str, lease: list[str] | None) -> None:
-        if lease is None:
-            self.in_hand.pop(lease_token, None)
-        else:
-            self.in_hand[lease_token] = lease
+    def _hear(self, words: list[str]) -> None:
+        match words:
+            case ["note", lease_token, *lease]:
+                self.in_hand[lease_token] = lease
+            case ["forget", lease_token]:
+                self.in_hand.pop(lease_token, None)
+            case ["count_anew"]:
+                self._stop_signals = 0
 
 
 def _give_all_back(agent: _Agent, path: list[str]) -> None:
@@ -101,30 +101,39 @@ def _kill(process_id: int) -> None:
     if process_id == 1 and sys.platform == "linux":
         # A container's first process takes that signal from the kernel only.
         resource.prlimit(process_id, resource.RLIMIT_CPU, (0, 0))
+    _say("the agent did not end at a second signal, and was killed")
 
 
 def _say(what: str) -> None:
-    with suppress(OSError):
-        os.write(sys.stderr.fileno(), f"devart: {what}\n".encode(errors="replace"))
+    if sys.stderr is not None:
+        with suppress(OSError):
+            sys.stderr.write(f"devart: {what}\n")
 
 
-def _main(process_id: str, signals: str, *path: str) -> None:
+def _stand_by(agent: _Agent, path: list[str]) -> None:
+    while agent.is_at_work():
+        agent.follow()
+        if not agent.stays_although_told_twice(_GIVING_BACK_SECONDS):
+            continue
+        try:
+            _give_all_back(agent, path)
+        except ImportError as error:
+            _say(f"could not give the tasks back: {error}")
+        if agent.stays_although_told_twice(_ENDING_SECONDS):
+            _kill(agent.process_id)
+            return
+
+
+def _main(process_id: str, *path: str) -> None:
     # A service manager sends them to all processes of the service.
     for number in _SIGNALS:
         signal.signal(number, signal.SIG_IGN)
-    agent = _Agent(int(process_id), int(signals))
-    while not (agent.is_done or agent.is_told_twice):
-        agent.follow()
-    if agent.is_done_within(_GIVING_BACK_SECONDS):
-        return
-    try:
-        _give_all_back(agent, list(path))
-    finally:
-        if not agent.is_done_within(_ENDING_SECONDS):
-            _kill(agent.process_id)
-            _say("the agent did not end at a second signal, and was killed")
+    # Every orphan is a child of the first process.
+    if process_id != "1" and os.fork():
+        os._exit(0)
+    with suppress(ConnectionError):  # the agent has ended
+        _stand_by(_Agent(int(process_id)), list(path))
 
 
 if __name__ == "__main__":
-    with suppress(ConnectionError):  # the agent has ended
-        _main(*sys.argv[1:])
+    _main(*sys.argv[1:])
