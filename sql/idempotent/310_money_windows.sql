@@ -244,7 +244,8 @@ $$;
 create or replace function devart_private.archive_window(p_limit devart_private.money_limit)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    delete from devart_private.granted_raises r where r.window_id = p_limit.window_id and r.is_void;
+    delete from devart_private.granted_raises r
+    where r.window_id = p_limit.window_id and r.voided_at is not null;
     insert into devart.budget_windows (
         id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
     ) values (

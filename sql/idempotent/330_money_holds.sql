@@ -41,6 +41,7 @@ returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_scope_id uuid;
+    v_task_ids uuid[] := array(select h.task_id from devart.holds h where h.id = any (p_ids));
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
@@ -60,7 +61,7 @@ begin
         select distinct u from devart.holds h, unnest(h.service_id || h.budget_ids) u
         where h.id = any (p_ids)
     loop
-        perform devart_private.take_back_void_raises(v_scope_id);
+        perform devart_private.take_back_void_raises(v_scope_id, v_task_ids);
         perform devart_private.wake_waiting(v_scope_id);
     end loop;
     return v_count;

@@ -18,11 +18,13 @@ begin
 end
 $$;
 
--- Adds p_by to what these windows have spent, which are locked with their limits; and lets follow
--- what follows: alerts and suspensions when it is more; when it is less, that void raises are taken
--- back, the end of a suspension, and that tasks go which wait for money.
+drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
+
+-- Adds p_by to what these windows have spent for a task, which are locked with their limits; and
+-- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
+-- raises are taken back, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
-    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
+    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_task_id uuid, p_by numeric
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -36,7 +38,7 @@ begin
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_void_raises(u.id)
+        perform devart_private.take_back_void_raises(u.id, array[p_task_id])
         from unnest(p_budget_ids || p_service_id) as u (id);
         perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
@@ -153,7 +155,7 @@ begin
         v_adjustment_id := devart_private.record_correction(
             v_charge, v_before, v_amount - v_before, btrim(correct_charge.reason));
         perform devart_private.adjust_windows(
-            v_charge.service_id, v_budgets, v_windows, v_amount - v_before);
+            v_charge.service_id, v_budgets, v_windows, v_charge.task_id, v_amount - v_before);
     end if;
     update devart.holds h
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)

@@ -316,6 +316,7 @@ create or replace function devart_private.wake_after_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.take_back_void_raises(new.id, '{}');
     perform devart_private.wake_waiting(new.id);
     return null;
 end

@@ -41,7 +41,7 @@ begin
     v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
         select r.limit_id from devart_private.granted_raises r
-        where r.task_id = any (p_task_ids) and not r.is_void
+        where r.task_id = any (p_task_ids) and r.voided_at is null
         union
         select unnest(h.service_id || h.budget_ids) from devart.holds h where h.id = any (v_holds));
     if v_limits <> '{}' then
@@ -61,7 +61,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     update devart_private.granted_raises r set is_due = true
-    where r.task_id = p_task_id and not r.is_void;
+    where r.task_id = p_task_id and r.voided_at is null;
 end
 $$;
 

@@ -8,17 +8,13 @@ alter table devart_private.granted_raises rename column is_void to is_due;
 alter index devart_private.granted_raises_void_idx rename to granted_raises_due_idx;
 
 alter table devart_private.granted_raises
-    -- Then raised_usd is what is not taken back yet, and the row is changed with its limit locked.
-    add column is_void boolean not null default false,
-    -- The limit without its raises, at the grant.
-    add column base_usd devart.window_usd not null default 0;
-update devart_private.granted_raises r
-set base_usd = l.usd
-from (
-    select b.id, b.budget_usd - b.raised_usd from devart.budgets b
-    union all
-    select s.id, s.budget_usd - s.raised_usd from devart.service_registry s) l (id, usd)
-where l.id = r.limit_id and l.usd is not null;
-alter table devart_private.granted_raises alter column base_usd drop default;
+    -- From then on the row is changed with its limit locked, and raised_usd and granted_usd are
+    -- less by what is taken back.
+    add column voided_at timestamptz,
+    -- What the task's calls from before that have spent or hold.
+    add column used_usd devart.window_usd not null default 0,
+    -- A later grant, which needed no raise for what the task had left unused then.
+    add column lent_to bigint,
+    add column lent_usd devart.window_usd not null default 0;
 
-create index granted_raises_window_idx on devart_private.granted_raises (window_id, is_void);
+create index granted_raises_window_idx on devart_private.granted_raises (window_id, voided_at);

@@ -213,6 +213,13 @@ impl Granted {
         self.run("retry_task").await
     }
 
+    async fn cancel_and_retry_another(&self, task: Uuid) -> Result<()> {
+        let both =
+            format!("select devart.cancel_task('{task}'); select devart.retry_task('{task}')");
+        run_sql(&mut self.db.session().await?, both).await?;
+        Ok(())
+    }
+
     async fn assert_asks_anew(&self, service_usd: &str, task_usd: &str) -> Result<()> {
         assert_eq!(limits(&self.db).await?, (usd(service_usd), usd(task_usd)));
         let claimed = claim_funded(&self.db.owner, self.agent, 1).await?;
@@ -287,17 +294,27 @@ async fn what_another_call_had_of_the_raise_is_taken_back_when_it_ends() -> Resu
 }
 
 #[tokio::test]
-async fn money_that_is_added_later_does_not_pay_for_a_void_raise() -> Result<()> {
+async fn money_that_people_added_and_others_spent_keeps_no_void_raise() -> Result<()> {
     let granted = Granted::new().await?;
-    let (owner, id) = (&granted.db.owner, granted.service);
-    granted.cancel().await?;
-    charge(owner, id, "50", None).await?;
-    granted.run("retry_task").await?;
-
-    let more = format!("select devart.increase_budget('{id}', 40)");
+    let more = format!("select devart.increase_budget('{}', 100)", granted.service);
     run_sql(&mut granted.db.session().await?, more).await?;
-    settle(owner, hold_of(&reserve(owner, id, "40").await?), "0").await?;
-    assert_eq!(granted.limit().await?, usd("90"));
+    charge(&granted.db.owner, granted.service, "100", None).await?;
+
+    granted.cancel_and_retry().await?;
+    granted.assert_asks_anew("120", "10").await
+}
+
+#[tokio::test]
+async fn a_grant_that_came_and_went_takes_nothing_of_one_that_stands() -> Result<()> {
+    let granted = Granted::new().await?;
+    granted.cancel().await?;
+    granted.another("60").await?;
+    settle(&granted.db.owner, granted.call().await?, "1").await?;
+    let third = granted.another("70").await?;
+    granted.cancel_and_retry_another(third).await?;
+
+    granted.run("retry_task").await?;
+    assert_eq!(granted.limit().await?, usd("60"));
     Ok(())
 }
 
@@ -349,9 +366,7 @@ async fn what_comes_back_to_an_earlier_grant_stays_its_tasks() -> Result<()> {
     let hold = granted.call().await?;
     let other = granted.another("100").await?;
     granted.call().await?;
-    let retry =
-        format!("select devart.cancel_task('{other}'); select devart.retry_task('{other}')");
-    run_sql(&mut granted.db.session().await?, retry).await?;
+    granted.cancel_and_retry_another(other).await?;
 
     settle(&granted.db.owner, hold, "1").await?;
     assert_eq!(granted.limit().await?, usd("150"));
@@ -366,9 +381,7 @@ async fn what_an_earlier_grant_has_lost_to_others_keeps_no_void_raise() -> Resul
     charge(owner, granted.service, "48", None).await?;
     let other = granted.another("40").await?;
 
-    let retry =
-        format!("select devart.cancel_task('{other}'); select devart.retry_task('{other}')");
-    run_sql(&mut granted.db.session().await?, retry).await?;
+    granted.cancel_and_retry_another(other).await?;
     assert_eq!(granted.limit().await?, usd("50"));
     Ok(())
 }

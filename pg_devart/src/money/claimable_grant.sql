@@ -9,7 +9,7 @@ select h.id, h.amount_usd, not exists (
 ), h.service_id
 from devart.holds h
 where h.task_id = $1 and h.status = 'HELD' and h.follows_lease and h.attempt is null
-  and not h.dispatched and not h.for_call and h.expires_at > now()
+  and not h.dispatched and not h.for_call and h.expires_at > clock_timestamp()
   and coalesce(h.delegated_from, h.service_id) = $3 and h.amount_usd >= $4
 limit 1
 for no key update of h

@@ -59,8 +59,8 @@ statement!(
 );
 statement!(
     TAKE_BACK,
-    "select devart_private.take_back_void_raises(u) from unnest($1) u",
-    [UUIDARRAYOID]
+    "select devart_private.take_back_void_raises(u, array[$2]) from unnest($1) u",
+    [UUIDARRAYOID, UUIDOID]
 );
 statement!(
     PRESUMED_ROW,
@@ -274,7 +274,8 @@ impl Settling<'_> {
     fn follow_up(&self, changed: Changed) -> Standing {
         let may_be_lowered = changed.is_raised && !self.settlement.released.is_zero();
         if may_be_lowered {
-            TAKE_BACK.with(|statement| statement.rows(self.session, &[self.limits().into()]).len());
+            let arguments = [self.limits().into(), self.hold.payer.task_id.into()];
+            TAKE_BACK.with(|statement| statement.rows(self.session, &arguments).len());
         }
         changed
             .service
