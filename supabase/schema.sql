@@ -5416,22 +5416,18 @@ alter table devart_private.granted_raises rename column is_void to is_due;
 alter index devart_private.granted_raises_void_idx rename to granted_raises_due_idx;
 
 alter table devart_private.granted_raises
-    -- Then raised_usd is what is not taken back yet, and the row is changed with its limit locked.
-    add column is_void boolean not null default false,
-    -- The limit without its raises, at the grant.
-    add column base_usd devart.window_usd not null default 0;
-update devart_private.granted_raises r
-set base_usd = l.usd
-from (
-    select b.id, b.budget_usd - b.raised_usd from devart.budgets b
-    union all
-    select s.id, s.budget_usd - s.raised_usd from devart.service_registry s) l (id, usd)
-where l.id = r.limit_id and l.usd is not null;
-alter table devart_private.granted_raises alter column base_usd drop default;
+    -- From then on the row is changed with its limit locked, and raised_usd and granted_usd are
+    -- less by what is taken back.
+    add column voided_at timestamptz,
+    -- What the task's calls from before that have spent or hold.
+    add column used_usd devart.window_usd not null default 0,
+    -- A later grant, which needed no raise for what the task had left unused then.
+    add column lent_to bigint,
+    add column lent_usd devart.window_usd not null default 0;
 
-create index granted_raises_window_idx on devart_private.granted_raises (window_id, is_void);
+create index granted_raises_window_idx on devart_private.granted_raises (window_id, voided_at);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', 'c3993d388ebd584e855139fa6b97175f2ffa5be7ce1e75e18d532e6084f7a872');
+insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '6ed1145538b83629933e462f44d04b625c6eaa79c05667aa36cd920b371ee474');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -13156,7 +13152,8 @@ $$;
 create or replace function devart_private.archive_window(p_limit devart_private.money_limit)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    delete from devart_private.granted_raises r where r.window_id = p_limit.window_id and r.is_void;
+    delete from devart_private.granted_raises r
+    where r.window_id = p_limit.window_id and r.voided_at is not null;
     insert into devart.budget_windows (
         id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
     ) values (
@@ -13731,6 +13728,7 @@ returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_scope_id uuid;
+    v_task_ids uuid[] := array(select h.task_id from devart.holds h where h.id = any (p_ids));
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
@@ -13750,7 +13748,7 @@ begin
         select distinct u from devart.holds h, unnest(h.service_id || h.budget_ids) u
         where h.id = any (p_ids)
     loop
-        perform devart_private.take_back_void_raises(v_scope_id);
+        perform devart_private.take_back_void_raises(v_scope_id, v_task_ids);
         perform devart_private.wake_waiting(v_scope_id);
     end loop;
     return v_count;
@@ -14879,11 +14877,13 @@ begin
 end
 $$;
 
--- Adds p_by to what these windows have spent, which are locked with their limits; and lets follow
--- what follows: alerts and suspensions when it is more; when it is less, that void raises are taken
--- back, the end of a suspension, and that tasks go which wait for money.
+drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
+
+-- Adds p_by to what these windows have spent for a task, which are locked with their limits; and
+-- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
+-- raises are taken back, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
-    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_by numeric
+    p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_task_id uuid, p_by numeric
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -14897,7 +14897,7 @@ begin
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_void_raises(u.id)
+        perform devart_private.take_back_void_raises(u.id, array[p_task_id])
         from unnest(p_budget_ids || p_service_id) as u (id);
         perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
@@ -15014,7 +15014,7 @@ begin
         v_adjustment_id := devart_private.record_correction(
             v_charge, v_before, v_amount - v_before, btrim(correct_charge.reason));
         perform devart_private.adjust_windows(
-            v_charge.service_id, v_budgets, v_windows, v_amount - v_before);
+            v_charge.service_id, v_budgets, v_windows, v_charge.task_id, v_amount - v_before);
     end if;
     update devart.holds h
     set presumed = false, settlement = jsonb_build_object('corrected_usd', v_amount)
@@ -15443,6 +15443,7 @@ create or replace function devart_private.wake_after_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.take_back_void_raises(new.id, '{}');
     perform devart_private.wake_waiting(new.id);
     return null;
 end
@@ -15509,7 +15510,7 @@ begin
     v_holds := array(select h.id from devart_private.lock_unused_holds(p_task_ids) h);
     v_limits := array(
         select r.limit_id from devart_private.granted_raises r
-        where r.task_id = any (p_task_ids) and not r.is_void
+        where r.task_id = any (p_task_ids) and r.voided_at is null
         union
         select unnest(h.service_id || h.budget_ids) from devart.holds h where h.id = any (v_holds));
     if v_limits <> '{}' then
@@ -15529,7 +15530,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     update devart_private.granted_raises r set is_due = true
-    where r.task_id = p_task_id and not r.is_void;
+    where r.task_id = p_task_id and r.voided_at is null;
 end
 $$;
 
@@ -15575,53 +15576,59 @@ commit;
 -- ---- sql/idempotent/353_money_raises.sql ----
 
 begin;
--- Limits are raised for single tasks (431_approval_budget.sql), and come down again when that is
--- void (352_money_grants.sql): at once by what is free, and by the rest whenever money comes back.
--- Nobody asks whose money that is. The callers have locked the limits.
+-- Limits are raised for single tasks (431_approval_budget.sql). When that is void
+-- (352_money_grants.sql) they come down again by what the task has not used: at once as far as
+-- money is free, and by the rest when more is. The callers have locked the limits.
 
 drop function if exists devart_private.take_back_raises(uuid[]);
+drop function if exists devart_private.used_by_task(uuid, uuid, timestamptz);
 
--- How a service or a budgets row stands: what it is without its raises, and what is free.
+-- How a service or a budgets row stands; nulls for one that was deleted.
 create or replace function devart_private.standing_of_limit(
-    p_id uuid, out window_id uuid, out base_usd numeric, out raised_usd numeric,
-    out free_usd numeric
+    p_id uuid, out window_id uuid, out raised_usd numeric, out free_usd numeric
 )
 language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select b.window_id, b.budget_usd - b.raised_usd, b.raised_usd,
-        b.budget_usd - b.spent_usd - b.held_usd
+    select b.window_id, b.raised_usd, b.budget_usd - b.spent_usd - b.held_usd
     from devart.budgets b where b.id = p_id
     union all
-    select s.window_id, s.budget_usd - s.raised_usd, s.raised_usd,
-        s.budget_usd - s.spent_usd - s.held_usd
+    select s.window_id, s.raised_usd, s.budget_usd - s.spent_usd - s.held_usd
     from devart.service_registry s where s.id = p_id
 $$;
 
--- What calls that a task has begun since then have spent in the window of a limit, or hold there.
-create or replace function devart_private.used_by_task(
-    p_task_id uuid, p_window_id uuid, p_since timestamptz
-)
+-- What calls have spent or hold in the window of a raise that its task began while it had it.
+create or replace function devart_private.used_of_raise(p_raise devart_private.granted_raises)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(sum(u.usd), 0) from (
+    select greatest(0, sum(u.usd)) from (
         select sum(case c.kind when 'release' then -c.amount_usd else c.amount_usd end)
             -- What is settled out of a hold is counted with that.
             filter (where c.kind <> 'settle' or c.hold_id is null) as usd
         from devart.charges c
-        where c.task_id = p_task_id and p_window_id = any (c.window_id || c.budget_window_ids)
+        where c.task_id = p_raise.task_id
+          and p_raise.window_id = any (c.window_id || c.budget_window_ids)
         group by coalesce(c.hold_id, c.corrects, c.id)
-        having min(c.created_at) >= p_since) u
+        having min(c.created_at) >= p_raise.granted_at
+           and min(c.created_at) < coalesce(p_raise.voided_at, 'infinity')) u
 $$;
 
--- What tasks that have not ended have left of their grants in a window.
-create or replace function devart_private.unused_grants(p_window_id uuid)
-returns table (id bigint, usd numeric) language sql stable
+-- Notes that the grant p_raise has what earlier ones left unused, up to p_most_usd of each: that
+-- is not taken back while it stands. Who has a row locked is voiding it.
+create or replace function devart_private.lend_to(
+    p_raise devart_private.granted_raises, p_most_usd numeric
+)
+returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    select r.id, greatest(
-        0, r.granted_usd - devart_private.used_by_task(r.task_id, r.window_id, r.granted_at))
-    from devart_private.granted_raises r join devart.tasks t on t.id = r.task_id
-    where r.window_id = p_window_id and not r.is_void
-      and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+    update devart_private.granted_raises r set lent_to = p_raise.id, lent_usd = u.usd
+    from (
+        select e.id, least(
+            p_most_usd, e.raised_usd, e.granted_usd - devart_private.used_of_raise(e)) as usd
+        from devart_private.granted_raises e
+        where e.window_id = p_raise.window_id and e.id < p_raise.id and not exists (
+            select from devart_private.granted_raises l
+            where l.id = e.lent_to and l.voided_at is null)
+        for no key update skip locked) u
+    where r.id = u.id and u.usd > 0
 $$;
 
 -- Raises a limit by p_missing_usd, if anything is missing, so that a task has p_granted_usd.
@@ -15631,76 +15638,73 @@ create or replace function devart_private.raise_for_task(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_limit record := devart_private.standing_of_limit(p_limit_id);
+    v_raise devart_private.granted_raises;
 begin
     if p_missing_usd > 0 then
-        -- What others had left is gone, or this task's now. Who has a row locked is voiding it.
-        update devart_private.granted_raises r set granted_usd = r.granted_usd - u.usd
-        from (
-            select u.id, u.usd from devart_private.unused_grants(v_limit.window_id) u
-            join devart_private.granted_raises l on l.id = u.id
-            where u.usd > 0 for no key update of l skip locked) u
-        where r.id = u.id;
         perform devart_private.raise_limit(p_limit_id, p_missing_usd);
     end if;
-    if p_missing_usd > 0 or v_limit.raised_usd > 0 then
-        insert into devart_private.granted_raises (
-            task_id, limit_id, window_id, raised_usd, granted_usd, base_usd)
-        values (p_task_id, p_limit_id, v_limit.window_id, greatest(p_missing_usd, 0),
-                p_granted_usd, v_limit.base_usd);
+    insert into devart_private.granted_raises (
+        task_id, limit_id, window_id, raised_usd, granted_usd)
+    select p_task_id, p_limit_id, l.window_id, greatest(p_missing_usd, 0), p_granted_usd
+    from devart_private.standing_of_limit(p_limit_id) l where l.raised_usd > 0
+    returning * into v_raise;
+    if found then
+        perform devart_private.lend_to(
+            v_raise, case when p_missing_usd > 0 then 'infinity' else p_granted_usd end);
     end if;
 end
 $$;
 
--- The void raises in a window, the newest first, with what the limit has of each: p_raised_usd of
--- all raises, as older ones ended when somebody set it.
+-- What is to be taken back of the void raises in a window. The limit has p_raised_usd of all
+-- raises, the newest: older ones ended when somebody set it.
 create or replace function devart_private.void_raises(p_window_id uuid, p_raised_usd numeric)
-returns table (id bigint, usd numeric, base_usd numeric) language sql stable
+returns table (id bigint, usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select v.id, v.usd, v.base_usd from (
-        select r.id, r.is_void, r.base_usd, r.raised_usd
-            + least(0, p_raised_usd - sum(r.raised_usd) over (order by r.id desc)) as usd
-        from devart_private.granted_raises r where r.window_id = p_window_id) v
-    where v.is_void and v.usd > 0 order by v.id desc
+    select r.id, least(r.standing_usd, r.granted_usd - r.used_usd)
+        - case when l.id is null then 0 else r.lent_usd end
+    from (
+        select a.*, a.raised_usd
+            + least(0, p_raised_usd - sum(a.raised_usd) over (order by a.id desc)) as standing_usd
+        from devart_private.granted_raises a where a.window_id = p_window_id) r
+    left join devart_private.granted_raises l on l.id = r.lent_to and l.voided_at is null
+    where r.voided_at is not null
 $$;
 
--- Lowers a limit by its void raises, as far as money is free. What people have granted other tasks
--- stays free, and so does what they have added to the limit since a raise.
-create or replace function devart_private.take_back_void_raises(p_limit_id uuid)
+-- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose money has just come
+-- back.
+create or replace function devart_private.take_back_void_raises(p_limit_id uuid, p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_limit record;
     v_raise record;
-    v_free_usd numeric;
     v_usd numeric;
     v_taken_usd numeric := 0;
 begin
-    -- All null for a budget that was deleted.
-    select * into v_limit from devart_private.standing_of_limit(p_limit_id);
-    if not coalesce(v_limit.raised_usd > 0 and v_limit.free_usd > 0, false) or not exists (
+    select l.* into v_limit from devart_private.standing_of_limit(p_limit_id) l
+    where l.raised_usd > 0 and exists (
         select from devart_private.granted_raises r
-        where r.window_id = v_limit.window_id and r.is_void
-          and v_limit.base_usd - r.base_usd < v_limit.free_usd
-    ) then
+        where r.window_id = l.window_id and r.voided_at is not null);
+    if not found then
         return;
     end if;
-    select v_limit.free_usd - coalesce(sum(u.usd), 0) into v_free_usd
-    from devart_private.unused_grants(v_limit.window_id) u;
+    update devart_private.granted_raises r set used_usd = devart_private.used_of_raise(r)
+    where r.task_id = any (p_task_ids) and r.window_id = v_limit.window_id
+      and r.voided_at is not null;
     for v_raise in
-        select * from devart_private.void_raises(v_limit.window_id, v_limit.raised_usd)
+        select * from devart_private.void_raises(v_limit.window_id, v_limit.raised_usd) v
+        where v.usd > 0 and v_limit.free_usd > 0
     loop
-        v_usd := least(v_raise.usd,
-            v_free_usd - v_taken_usd - greatest(0, v_limit.base_usd - v_raise.base_usd));
-        exit when v_usd <= 0;
-        update devart_private.granted_raises r set raised_usd = r.raised_usd - v_usd
+        v_usd := least(v_raise.usd, v_limit.free_usd - v_taken_usd);
+        exit when v_usd = 0;
+        update devart_private.granted_raises r
+        set raised_usd = r.raised_usd - v_usd, granted_usd = r.granted_usd - v_usd
         where r.id = v_raise.id;
+        delete from devart_private.granted_raises r where r.id = v_raise.id and r.raised_usd = 0;
         v_taken_usd := v_taken_usd + v_usd;
     end loop;
     if v_taken_usd > 0 then
-        delete from devart_private.granted_raises r
-        where r.window_id = v_limit.window_id and r.is_void and r.raised_usd = 0;
         perform devart_private.raise_limit(p_limit_id, -v_taken_usd);
     end if;
 end
@@ -15712,14 +15716,15 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     delete from devart_private.granted_raises r
-    where r.task_id = any (p_task_ids) and not r.is_void and (r.raised_usd = 0
+    where r.task_id = any (p_task_ids) and r.voided_at is null and (r.raised_usd = 0
         or r.window_id is distinct from (devart_private.standing_of_limit(r.limit_id)).window_id);
-    update devart_private.granted_raises r set is_void = true, is_due = false
-    where r.task_id = any (p_task_ids) and not r.is_void;
+    update devart_private.granted_raises r
+    set voided_at = clock_timestamp(), is_due = false, used_usd = devart_private.used_of_raise(r)
+    where r.task_id = any (p_task_ids) and r.voided_at is null;
     -- So a transaction that cannot see this fails with 40001 when it gives money back.
     update devart.budgets b set held_usd = b.held_usd where b.id = any (p_limit_ids);
     update devart.service_registry s set held_usd = s.held_usd where s.id = any (p_limit_ids);
-    perform devart_private.take_back_void_raises(l.id) from unnest(p_limit_ids) l (id);
+    perform devart_private.take_back_void_raises(l.id, '{}') from unnest(p_limit_ids) l (id);
 end
 $$;
 reset role;
