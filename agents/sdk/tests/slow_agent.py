@@ -13,10 +13,13 @@ import os
 import re
 import resource
 import signal
+import subprocess
 import sys
 import time
 
 from devart import AgentSDK, AsyncAgentSDK, Task
+
+_SIGNAL_OFTEN = "for _ in $(seq 600); do kill -USR1 $PPID; sleep 0.001; done; echo working"
 
 
 def _say(line: str) -> None:
@@ -97,6 +100,12 @@ async def keep_the_interpreter_and_the_loop(task: Task) -> None:
     keep_the_interpreter(task)
 
 
+def keep_the_interpreter_beside_a_timer(_: Task) -> None:
+    """Do the same after more signals have come than a socket has room for."""
+    subprocess.Popen(["sh", "-c", _SIGNAL_OFTEN])
+    re.match("(a+)+b", "a" * 100)
+
+
 def look_for_children(_: Task) -> None:
     """Say whether there is a child to wait for."""
     try:
@@ -135,6 +144,7 @@ _HANDLERS = {
     "atexit": work_and_leave_more,
     "interpreter": keep_the_interpreter,
     "crowded": keep_the_interpreter,
+    "timer": keep_the_interpreter_beside_a_timer,
     "reaping": look_for_children,
 }
 _ASYNC_HANDLERS = {
@@ -158,6 +168,8 @@ async def _consume(api_url: str, api_key: str, kind: str) -> None:
 
 def main(api_url: str, api_key: str, kind: str, rabbitmq_url: str | None = None) -> None:
     """Run until a signal comes."""
+    if kind == "timer":
+        signal.signal(signal.SIGUSR1, lambda *_: None)
     if kind == "crowded":
         _open_many_descriptors()
     if kind in _ASYNC_HANDLERS:

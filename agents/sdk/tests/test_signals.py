@@ -144,7 +144,7 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
         process.end()
 
 
-@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async", "crowded"])
+@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async", "crowded", "timer"])
 def test_a_second_signal_ends_the_process_while_its_interpreter_is_kept(
     admin: Admin, agent: Agent, start_agent: Callable[..., AgentProcess], kind: str
 ) -> None:

@@ -45,6 +45,10 @@ class Standby:
         """Tell that a run begins, for which the next signal is the first."""
         self._tell("count_anew")
 
+    def wait_longer(self) -> None:
+        """Tell that this process gives its tasks back by itself, for which it may need a while."""
+        self._tell("wait_longer")
+
     def note(self, api_url: str, api_key: str, task_id: str, lease_token: str) -> None:
         """Tell of a task that is in hand."""
         self._tell("note", lease_token, api_url, api_key, task_id)

@@ -23,6 +23,8 @@ _TICK_SECONDS = 0.25
 # How long the agent has to give its tasks back by itself, and then to end.
 _GIVING_BACK_SECONDS = 2.0
 _ENDING_SECONDS = 5.0
+# For one that has begun to: more than it waits for the API (worker.py).
+_LONGER_SECONDS = 20.0
 
 
 class _Agent:
@@ -31,6 +33,7 @@ class _Agent:
     def __init__(self, process_id: int) -> None:
         self.process_id = process_id
         self.in_hand: dict[str, list[str]] = {}
+        self.ending_seconds = _ENDING_SECONDS
         self._open = {_WAKEUP, _LINE}
         self._unread = b""
         self._stop_signals = 0
@@ -59,7 +62,8 @@ class _Agent:
                 self._open.remove(descriptor)
             elif descriptor == _WAKEUP:
                 self._stop_signals += sum(number in _SIGNALS for number in read)
-                os.write(_LINE, read)
+                with suppress(BlockingIOError):  # the agent reads nothing, as of a profiler's timer
+                    os.write(_LINE, read)
             else:
                 *lines, self._unread = (self._unread + read).split(b"\n")
                 for line in lines:
@@ -73,6 +77,8 @@ class _Agent:
                 self.in_hand.pop(lease_token, None)
             case ["count_anew"]:
                 self._stop_signals = 0
+            case ["wait_longer"]:
+                self.ending_seconds = _LONGER_SECONDS
 
 
 def _give_all_back(agent: _Agent, path: list[str]) -> None:
@@ -119,7 +125,7 @@ def _stand_by(agent: _Agent, path: list[str]) -> None:
             _give_all_back(agent, path)
         except ImportError as error:
             _say(f"could not give the tasks back: {error}")
-        if agent.stays_although_told_twice(_ENDING_SECONDS):
+        if agent.stays_although_told_twice(agent.ending_seconds):
             _kill(agent.process_id)
             return
 
@@ -131,6 +137,7 @@ def _main(process_id: str, *path: str) -> None:
     # Every orphan is a child of the first process.
     if process_id != "1" and os.fork():
         os._exit(0)
+    os.set_blocking(_LINE, False)
     with suppress(ConnectionError):  # the agent has ended
         _stand_by(_Agent(int(process_id)), list(path))
 

@@ -209,6 +209,8 @@ class Worker:
 
     def _give_all_back(self) -> None:
         self._leaving.set()
+        if self._standby is not None:
+            self._standby.wait_longer()
         # A heartbeat that is under way would keep the leases that end here.
         self._heartbeat.stop()
         tasks = self._heartbeat.held()
