@@ -21,8 +21,8 @@ $$;
 drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
 
 -- Adds p_by to what these windows have spent for a task, which are locked with their limits; and
--- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
--- raises are taken back, the end of a suspension, and that tasks go which wait for money.
+-- lets follow what follows: void raises are taken back; alerts and suspensions when it is more;
+-- when it is less, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
     p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_task_id uuid, p_by numeric
 )
@@ -35,11 +35,11 @@ begin
     where s.id = p_service_id and s.window_id = any (p_window_ids);
     update devart.budget_windows w set spent_usd = w.spent_usd + p_by
     where w.id = any (p_window_ids);
+    perform devart_private.take_back_void_raises(u.id, array[p_task_id])
+    from unnest(p_budget_ids || p_service_id) as u (id);
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_void_raises(u.id, array[p_task_id])
-        from unnest(p_budget_ids || p_service_id) as u (id);
         perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
         from unnest(p_budget_ids || p_service_id) as u (id);

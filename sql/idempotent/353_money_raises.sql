@@ -34,23 +34,19 @@ set search_path = pg_catalog, pg_temp as $$
            and min(c.created_at) < coalesce(p_raise.voided_at, 'infinity')) u
 $$;
 
--- Notes that the grant p_raise has what earlier ones left unused, up to p_most_usd of each: that
--- is not taken back while it stands. Who has a row locked is voiding it.
-create or replace function devart_private.lend_to(
-    p_raise devart_private.granted_raises, p_most_usd numeric
-)
+-- Notes that a grant counts on what earlier ones have left unused: that is not taken back while it
+-- stands. Not of tasks that are done, which get no other life.
+create or replace function devart_private.lend_to(p_raise devart_private.granted_raises)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.granted_raises r set lent_to = p_raise.id, lent_usd = u.usd
-    from (
-        select e.id, least(
-            p_most_usd, e.raised_usd, e.granted_usd - devart_private.used_of_raise(e)) as usd
-        from devart_private.granted_raises e
-        where e.window_id = p_raise.window_id and e.id < p_raise.id and not exists (
-            select from devart_private.granted_raises l
-            where l.id = e.lent_to and l.voided_at is null)
-        for no key update skip locked) u
-    where r.id = u.id and u.usd > 0
+    with unused as materialized (
+        select e.id, least(p_raise.granted_usd, e.raised_usd,
+            e.granted_usd - devart_private.used_of_raise(e)) as usd
+        from devart_private.granted_raises e left join devart.tasks t on t.id = e.task_id
+        where e.window_id = p_raise.window_id and e.id < p_raise.id
+          and (e.voided_at is not null or t.status <> 'DONE'))
+    insert into devart_private.lent_raises (raise_id, lent_to, lent_usd)
+    select u.id, p_raise.id, u.usd from unused u where u.usd > 0
 $$;
 
 -- Raises a limit by p_missing_usd, if anything is missing, so that a task has p_granted_usd.
@@ -71,8 +67,7 @@ begin
     from devart_private.standing_of_limit(p_limit_id) l where l.raised_usd > 0
     returning * into v_raise;
     if found then
-        perform devart_private.lend_to(
-            v_raise, case when p_missing_usd > 0 then 'infinity' else p_granted_usd end);
+        perform devart_private.lend_to(v_raise);
     end if;
 end
 $$;
@@ -82,18 +77,18 @@ $$;
 create or replace function devart_private.void_raises(p_window_id uuid, p_raised_usd numeric)
 returns table (id bigint, usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.id, least(r.standing_usd, r.granted_usd - r.used_usd)
-        - case when l.id is null then 0 else r.lent_usd end
+    select r.id, least(r.standing_usd, r.granted_usd - r.used_usd) - (
+        select coalesce(sum(l.lent_usd), 0) from devart_private.lent_raises l
+        where l.raise_id = r.id)
     from (
         select a.*, a.raised_usd
             + least(0, p_raised_usd - sum(a.raised_usd) over (order by a.id desc)) as standing_usd
         from devart_private.granted_raises a where a.window_id = p_window_id) r
-    left join devart_private.granted_raises l on l.id = r.lent_to and l.voided_at is null
     where r.voided_at is not null
 $$;
 
--- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose money has just come
--- back.
+-- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose calls have just
+-- ended or were corrected.
 create or replace function devart_private.take_back_void_raises(p_limit_id uuid, p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -137,6 +132,8 @@ create or replace function devart_private.void_raises_of(p_task_ids uuid[], p_li
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    delete from devart_private.lent_raises l using devart_private.granted_raises r
+    where r.id = l.lent_to and r.task_id = any (p_task_ids);
     delete from devart_private.granted_raises r
     where r.task_id = any (p_task_ids) and r.voided_at is null and (r.raised_usd = 0
         or r.window_id is distinct from (devart_private.standing_of_limit(r.limit_id)).window_id);

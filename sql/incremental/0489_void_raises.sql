@@ -12,9 +12,18 @@ alter table devart_private.granted_raises
     -- less by what is taken back.
     add column voided_at timestamptz,
     -- What the task's calls from before that have spent or hold.
-    add column used_usd devart.window_usd not null default 0,
-    -- A later grant, which needed no raise for what the task had left unused then.
-    add column lent_to bigint,
-    add column lent_usd devart.window_usd not null default 0;
+    add column used_usd devart.window_usd not null default 0;
 
 create index granted_raises_window_idx on devart_private.granted_raises (window_id, voided_at);
+
+-- What a later grant counted on of a raise that its task had left unused.
+create table devart_private.lent_raises (
+    raise_id bigint not null constraint lent_raises_raise_id_fkey
+        references devart_private.granted_raises (id) on delete cascade,
+    lent_to bigint not null constraint lent_raises_lent_to_fkey
+        references devart_private.granted_raises (id) on delete cascade,
+    lent_usd devart.window_usd not null,
+    constraint lent_raises_pkey primary key (raise_id, lent_to)
+);
+create index lent_raises_lent_to_idx on devart_private.lent_raises (lent_to);
+alter table devart_private.lent_raises enable row level security;

@@ -430,3 +430,34 @@ async fn who_retries_and_claims_in_one_transaction_asks_anew_too() -> Result<()>
     run_sql(&mut granted.db.session().await?, both).await?;
     granted.assert_asks_anew("20", "10").await
 }
+
+#[tokio::test]
+async fn a_small_grant_keeps_no_more_of_a_void_raise_than_it_is() -> Result<()> {
+    let granted = Granted::new().await?;
+    let owner = &granted.db.owner;
+    granted.cancel().await?;
+    let other = hold_of(&reserve(owner, granted.service, "50").await?);
+    granted.another("1").await?;
+    settle(owner, granted.call().await?, "1").await?;
+    settle(owner, other, "0").await?;
+
+    granted.run("retry_task").await?;
+    granted.assert_asks_anew("22", "10").await
+}
+
+#[tokio::test]
+async fn a_grant_keeps_all_the_void_raises_that_it_counted_on() -> Result<()> {
+    let granted = Granted::new().await?;
+    granted.cancel().await?;
+    let second = granted.another("60").await?;
+    let change = |function| format!("select devart.{function}_task('{second}')");
+    run_sql(&mut granted.db.session().await?, change("cancel")).await?;
+    granted.db.maintain().await?;
+    granted.another("70").await?;
+    settle(&granted.db.owner, granted.call().await?, "1").await?;
+
+    granted.run("retry_task").await?;
+    run_sql(&mut granted.db.session().await?, change("retry")).await?;
+    assert_eq!(granted.limit().await?, usd("70"));
+    Ok(())
+}

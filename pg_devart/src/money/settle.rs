@@ -272,15 +272,14 @@ impl Settling<'_> {
 
     /// Takes void raises back, for which the ledger must be written; gives how the service stands.
     fn follow_up(&self, changed: Changed) -> Standing {
-        let may_be_lowered = changed.is_raised && !self.settlement.released.is_zero();
-        if may_be_lowered {
+        if changed.is_raised {
             let arguments = [self.limits().into(), self.hold.payer.task_id.into()];
             TAKE_BACK.with(|statement| statement.rows(self.session, &arguments).len());
         }
         changed
             .service
             .and_then(|(standing, met)| self.tell_of_service(standing, &met))
-            .filter(|_| !may_be_lowered)
+            .filter(|_| !changed.is_raised)
             .unwrap_or_else(|| standing_of(self.session, self.hold.service_id))
     }
 
