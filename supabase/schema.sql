@@ -5420,14 +5420,23 @@ alter table devart_private.granted_raises
     -- less by what is taken back.
     add column voided_at timestamptz,
     -- What the task's calls from before that have spent or hold.
-    add column used_usd devart.window_usd not null default 0,
-    -- A later grant, which needed no raise for what the task had left unused then.
-    add column lent_to bigint,
-    add column lent_usd devart.window_usd not null default 0;
+    add column used_usd devart.window_usd not null default 0;
 
 create index granted_raises_window_idx on devart_private.granted_raises (window_id, voided_at);
+
+-- What a later grant counted on of a raise that its task had left unused.
+create table devart_private.lent_raises (
+    raise_id bigint not null constraint lent_raises_raise_id_fkey
+        references devart_private.granted_raises (id) on delete cascade,
+    lent_to bigint not null constraint lent_raises_lent_to_fkey
+        references devart_private.granted_raises (id) on delete cascade,
+    lent_usd devart.window_usd not null,
+    constraint lent_raises_pkey primary key (raise_id, lent_to)
+);
+create index lent_raises_lent_to_idx on devart_private.lent_raises (lent_to);
+alter table devart_private.lent_raises enable row level security;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '6ed1145538b83629933e462f44d04b625c6eaa79c05667aa36cd920b371ee474');
+insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '257e2240c23e33fc23f6b8a5078116e8d31f6bf914901497051061cfc15b5bb1');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -14880,8 +14889,8 @@ $$;
 drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
 
 -- Adds p_by to what these windows have spent for a task, which are locked with their limits; and
--- lets follow what follows: alerts and suspensions when it is more; when it is less, that void
--- raises are taken back, the end of a suspension, and that tasks go which wait for money.
+-- lets follow what follows: void raises are taken back; alerts and suspensions when it is more;
+-- when it is less, the end of a suspension, and that tasks go which wait for money.
 create or replace function devart_private.adjust_windows(
     p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_task_id uuid, p_by numeric
 )
@@ -14894,11 +14903,11 @@ begin
     where s.id = p_service_id and s.window_id = any (p_window_ids);
     update devart.budget_windows w set spent_usd = w.spent_usd + p_by
     where w.id = any (p_window_ids);
+    perform devart_private.take_back_void_raises(u.id, array[p_task_id])
+    from unnest(p_budget_ids || p_service_id) as u (id);
     if p_by > 0 then
         perform devart_private.tell_of_windows(p_window_ids);
     else
-        perform devart_private.take_back_void_raises(u.id, array[p_task_id])
-        from unnest(p_budget_ids || p_service_id) as u (id);
         perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
         from unnest(p_budget_ids || p_service_id) as u (id);
@@ -15612,23 +15621,19 @@ set search_path = pg_catalog, pg_temp as $$
            and min(c.created_at) < coalesce(p_raise.voided_at, 'infinity')) u
 $$;
 
--- Notes that the grant p_raise has what earlier ones left unused, up to p_most_usd of each: that
--- is not taken back while it stands. Who has a row locked is voiding it.
-create or replace function devart_private.lend_to(
-    p_raise devart_private.granted_raises, p_most_usd numeric
-)
+-- Notes that a grant counts on what earlier ones have left unused: that is not taken back while it
+-- stands. Not of tasks that are done, which get no other life.
+create or replace function devart_private.lend_to(p_raise devart_private.granted_raises)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    update devart_private.granted_raises r set lent_to = p_raise.id, lent_usd = u.usd
-    from (
-        select e.id, least(
-            p_most_usd, e.raised_usd, e.granted_usd - devart_private.used_of_raise(e)) as usd
-        from devart_private.granted_raises e
-        where e.window_id = p_raise.window_id and e.id < p_raise.id and not exists (
-            select from devart_private.granted_raises l
-            where l.id = e.lent_to and l.voided_at is null)
-        for no key update skip locked) u
-    where r.id = u.id and u.usd > 0
+    with unused as materialized (
+        select e.id, least(p_raise.granted_usd, e.raised_usd,
+            e.granted_usd - devart_private.used_of_raise(e)) as usd
+        from devart_private.granted_raises e left join devart.tasks t on t.id = e.task_id
+        where e.window_id = p_raise.window_id and e.id < p_raise.id
+          and (e.voided_at is not null or t.status <> 'DONE'))
+    insert into devart_private.lent_raises (raise_id, lent_to, lent_usd)
+    select u.id, p_raise.id, u.usd from unused u where u.usd > 0
 $$;
 
 -- Raises a limit by p_missing_usd, if anything is missing, so that a task has p_granted_usd.
@@ -15649,8 +15654,7 @@ begin
     from devart_private.standing_of_limit(p_limit_id) l where l.raised_usd > 0
     returning * into v_raise;
     if found then
-        perform devart_private.lend_to(
-            v_raise, case when p_missing_usd > 0 then 'infinity' else p_granted_usd end);
+        perform devart_private.lend_to(v_raise);
     end if;
 end
 $$;
@@ -15660,18 +15664,18 @@ $$;
 create or replace function devart_private.void_raises(p_window_id uuid, p_raised_usd numeric)
 returns table (id bigint, usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select r.id, least(r.standing_usd, r.granted_usd - r.used_usd)
-        - case when l.id is null then 0 else r.lent_usd end
+    select r.id, least(r.standing_usd, r.granted_usd - r.used_usd) - (
+        select coalesce(sum(l.lent_usd), 0) from devart_private.lent_raises l
+        where l.raise_id = r.id)
     from (
         select a.*, a.raised_usd
             + least(0, p_raised_usd - sum(a.raised_usd) over (order by a.id desc)) as standing_usd
         from devart_private.granted_raises a where a.window_id = p_window_id) r
-    left join devart_private.granted_raises l on l.id = r.lent_to and l.voided_at is null
     where r.voided_at is not null
 $$;
 
--- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose money has just come
--- back.
+-- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose calls have just
+-- ended or were corrected.
 create or replace function devart_private.take_back_void_raises(p_limit_id uuid, p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -15715,6 +15719,8 @@ create or replace function devart_private.void_raises_of(p_task_ids uuid[], p_li
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    delete from devart_private.lent_raises l using devart_private.granted_raises r
+    where r.id = l.lent_to and r.task_id = any (p_task_ids);
     delete from devart_private.granted_raises r
     where r.task_id = any (p_task_ids) and r.voided_at is null and (r.raised_usd = 0
         or r.window_id is distinct from (devart_private.standing_of_limit(r.limit_id)).window_id);
