@@ -3,30 +3,24 @@
 
 use std::cell::Cell;
 
-use pgrx::pg_sys::{self, TransactionId};
-
+use crate::pg::clock;
 use crate::pg::spi::{Session, statement};
 
 statement!(VOID, "select devart_private.void_due_grants()", []);
 
 thread_local! {
-    /// The last transaction of this session that retried a task.
-    static RETRIED_IN: Cell<Option<TransactionId>> = const { Cell::new(None) };
+    /// When the last transaction of this session began that retried a task.
+    static RETRIED_IN: Cell<Option<i64>> = const { Cell::new(None) };
 }
 
 /// Notes that this transaction has retried a task.
 pub fn note() {
-    RETRIED_IN.set(Some(transaction()));
+    RETRIED_IN.set(Some(clock::transaction_start_us()));
 }
 
 /// Voids the grants of the tasks that this transaction has retried, if any.
 pub fn void_grants(session: &Session) {
-    if RETRIED_IN.get() == Some(transaction()) {
+    if RETRIED_IN.get() == Some(clock::transaction_start_us()) {
         VOID.with(|statement| statement.rows(session, &[]).len());
     }
-}
-
-fn transaction() -> TransactionId {
-    // SAFETY: reads a variable of this backend.
-    unsafe { pg_sys::GetTopTransactionIdIfAny() }
 }
