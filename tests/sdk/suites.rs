@@ -33,7 +33,11 @@ suites! {
     the_sdk_claims_creates_and_reports:
         "sdk" ["tests/test_access.py", "tests/test_claim.py", "tests/test_create.py", "tests/test_report.py"]
     the_sdk_works_until_it_is_told_to_stop:
-        "sdk" ["tests/test_handler.py", "tests/test_run.py", "tests/test_signals.py"]
+        "sdk" ["tests/test_handler.py", "tests/test_run.py"]
+    the_sdk_stops_at_signals:
+        "sdk" ["tests/test_signals.py"]
+    a_process_stands_by_for_the_second_signal:
+        "sdk" ["tests/test_standby.py"]
     the_sdk_lets_no_exit_of_a_handler_end_the_loop:
         "sdk" ["tests/test_exits.py", "tests/test_signal_exits.py"]
     the_sdk_keeps_leases_by_heartbeats:

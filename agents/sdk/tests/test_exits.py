@@ -223,6 +223,7 @@ _WAYS: dict[str, Way] = {
     "given_context": lambda loop, leave: loop.call_soon(leave, context=contextvars.Context()),
     "done_in_other_context": _when_done_in_another_context,
     "eager_task": _eagerly(_after_a_future, by_hand=False),
+    "eager_done_callback": _eagerly(_as_a_callback, by_hand=False),
     "eager_task_by_hand": _eagerly(_after_an_event, by_hand=True),
     "forgotten_task": lambda _, leave: asyncio.Task(_call(leave)),
     "pending_future": _await_a_future(pending=True),
@@ -299,16 +300,6 @@ def test_an_exit_on_the_callers_loop_fails_its_task_only(
 ) -> None:
     _consume(api, loop_name, _beside_an_innocent(api, way, leave), 2)
     _assert_only_the_guilty_failed(api, said)
-
-
-@_with_each_loop
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="there are no eager tasks")
-def test_so_does_that_of_a_callback_from_the_first_step_of_an_eager_task(
-    api: StandIn, loop_name: str
-) -> None:
-    way = _eagerly(_as_a_callback, by_hand=False)
-    _consume(api, loop_name, _beside_an_innocent(api, way, _exit), 2)
-    _assert_only_the_guilty_failed(api, "SystemExit")
 
 
 _SENDINGS: dict[str, Way] = {

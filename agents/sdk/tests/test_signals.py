@@ -2,63 +2,17 @@
 
 from __future__ import annotations
 
-import os
 import signal
-import socket
-import subprocess
-import sys
 from collections.abc import Callable, Iterator
-from contextlib import suppress
-from pathlib import Path
 
 import pytest
 from admin import Admin, Agent
+from agent_process import AgentProcess
 from broker import Broker
 from exiting_agent import PLACES
 from loops import RUNS
 from meddling_agent import WAYS
 from stand_in import StandIn
-
-from devart import standby_process
-
-
-class AgentProcess:
-    """An agent whose tasks take as many seconds as their payload says."""
-
-    def __init__(self, *arguments: str, program: str = "slow_agent.py") -> None:
-        command = [sys.executable, str(Path(__file__).with_name(program)), *arguments]
-        self._process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-
-    def wait_for_line(self, expected: str) -> None:
-        assert self._process.stdout is not None
-        assert self._process.stdout.readline().strip() == expected
-
-    def send(self, number: signal.Signals) -> None:
-        self._process.send_signal(number)
-
-    def send_twice(self) -> None:
-        """Send two signals. Two of one kind might become one."""
-        self.send(signal.SIGINT)
-        self.send(signal.SIGTERM)
-
-    def standby(self) -> int:
-        """Return the id of the process that stands by for it."""
-        mark = f"standby_process.py\0{self._process.pid}\0".encode()
-        for command in Path("/proc").glob("[0-9]*/cmdline"):
-            with suppress(OSError):  # it has ended
-                if mark in command.read_bytes():
-                    return int(command.parent.name)
-        pytest.fail("nothing stands by")
-
-    def exit_status(self) -> int:
-        return self._process.wait(timeout=60)
-
-    def end(self) -> None:
-        self._process.kill()
-        self._process.wait()
-        # Not read to its end: a child of the agent may have it, too.
-        if self._process.stdout is not None:
-            self._process.stdout.close()
 
 
 @pytest.fixture
@@ -140,88 +94,6 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
         assert process.exit_status() in {130, 143}
         assert api.asked("release") == [{"lease_token": token}]
         assert api.asked("report-failure") == []
-    finally:
-        process.end()
-
-
-@pytest.mark.parametrize("kind", ["interpreter", "interpreter_async", "crowded", "timer"])
-def test_a_second_signal_ends_the_process_while_its_interpreter_is_kept(
-    admin: Admin, agent: Agent, start_agent: Callable[..., AgentProcess], kind: str
-) -> None:
-    task_id = admin.create_task(agent)
-    process = start_agent(kind)
-    process.wait_for_line("working")
-
-    process.send_twice()
-
-    assert process.exit_status() == -signal.SIGKILL
-    row = admin.task(task_id)
-    assert (row["status"], row["retry_count"], row["last_error"]) == ("TODO", 0, None)
-
-
-def _has_ended(process_id: int) -> bool:
-    try:
-        return "zombie" in Path(f"/proc/{process_id}/status").read_text()
-    except OSError:
-        return True
-
-
-def test_the_standby_of_a_killed_agent_ends_and_gives_nothing_back(
-    api: StandIn, eventually: Callable[[Callable[[], bool]], None]
-) -> None:
-    api.offer(payload={"seconds": 3600})
-    process = AgentProcess(api.url, "dva_key", "plain")
-    try:
-        process.wait_for_line("working")
-        standby = process.standby()
-    finally:
-        process.end()
-    eventually(lambda: _has_ended(standby))
-    assert api.asked("release") == []
-
-
-@pytest.mark.parametrize(("between", "acts"), [(b"\n", True), (b'\n["count_anew"]\n', False)])
-def test_the_standby_counts_the_signals_of_one_run(
-    monkeypatch: pytest.MonkeyPatch, between: bytes, acts: bool
-) -> None:
-    (wakeup, signals), (line, notes) = socket.socketpair(), socket.socketpair()
-    monkeypatch.setattr(standby_process, "_WAKEUP", wakeup.fileno())
-    monkeypatch.setattr(standby_process, "_LINE", line.fileno())
-    with wakeup, signals, line, notes:
-        agent, signal_number = standby_process._Agent(os.getpid()), bytes([signal.SIGTERM])
-        for way, sent in [
-            (signals, signal_number),
-            (notes, b'["forget", "a lease"]' + between),
-            (signals, signal_number),
-        ]:
-            way.send(sent)
-            agent.follow()
-        assert agent.stays_although_told_twice(0) == acts
-
-
-def test_the_standby_is_no_child_that_a_handler_would_wait_for(api: StandIn) -> None:
-    api.offer()
-    process = AgentProcess(api.url, "dva_key", "reaping")
-    try:
-        process.wait_for_line("no children")
-    finally:
-        process.end()
-
-
-def test_signals_are_heard_when_the_standby_has_died(
-    api: StandIn, eventually: Callable[[Callable[[], bool]], None]
-) -> None:
-    token = api.offer(payload={"seconds": 3600})
-    process = AgentProcess(api.url, "dva_key", "deaf")
-    try:
-        process.wait_for_line("working")
-        os.kill(standby := process.standby(), signal.SIGKILL)
-        eventually(lambda: _has_ended(standby))
-
-        process.send_twice()
-
-        assert process.exit_status() in {130, 143}
-        assert api.asked("release") == [{"lease_token": token}]
     finally:
         process.end()
 
