@@ -1,11 +1,10 @@
 //! A refusal that names an argument names it in DETAIL, too, for programs: {"field": "<argument>"}.
 
-use std::path::Path;
-
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use sqlx::postgres::PgDatabaseError;
 
+use crate::support::sources;
 use crate::support::Database;
 
 /// Calls that are refused, with the argument at fault.
@@ -97,11 +96,9 @@ fn forgets_the_field(statement: &str) -> bool {
 
 #[test]
 fn every_refusal_of_an_argument_in_sql_names_it_in_detail() -> Result<()> {
-    let sql = Path::new(env!("CARGO_MANIFEST_DIR")).join("../sql");
     let mut raised = 0;
-    for directory in ["incremental", "idempotent"] {
-        for entry in std::fs::read_dir(sql.join(directory))? {
-            let path = entry?.path();
+    for directory in ["sql/incremental", "sql/idempotent"] {
+        for path in sources::below(directory) {
             let text = std::fs::read_to_string(&path)?;
             for statement in text.split(';') {
                 raised += usize::from(statement.contains("raise exception"));

@@ -6,6 +6,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 
+use crate::support::sources;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{
@@ -96,18 +97,10 @@ async fn grafanas_reader_cannot_fill_the_table_of_locks_from_any_database() -> R
 
 #[tokio::test]
 async fn an_advisory_lock_of_sql_decides_nothing() {
-    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
     let mut users = Vec::new();
-    let directories = [
-        "sql/idempotent",
-        "sql/incremental",
-        "pg_devart/src",
-        "pg_devart/src/money",
-        "pg_devart/src/tasks",
-    ];
+    let directories = ["sql/idempotent", "sql/incremental", "pg_devart/src"];
     for directory in directories {
-        let files = std::fs::read_dir(format!("{root}/{directory}")).expect("a directory");
-        for file in files.map(|file| file.expect("an entry").path()) {
+        for file in sources::below(directory) {
             let text = std::fs::read_to_string(&file).unwrap_or_default();
             if text.contains("pg_advisory") || text.contains("pg_try_advisory") {
                 users.push(file);

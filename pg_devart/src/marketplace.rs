@@ -1,4 +1,4 @@
-//! The marketplace: what needs a parser. Its rules are in sql/idempotent/600_marketplace.sql.
+//! The marketplace: what needs a parser. Its rules are in sql/idempotent/marketplace/600_marketplace.sql.
 
 use std::sync::LazyLock;
 

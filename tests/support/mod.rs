@@ -26,6 +26,7 @@
 //! | [`maintenance`] | what time causes |
 //! | [`leftovers`] | what no test may leave behind |
 //! | [`snapshot`] | a database's catalog and rows, to compare |
+//! | [`sources`] | the files of the repository |
 //! | [`documents`] | the code in them |
 //! | [`dice`] | choices as good as random, which a seed repeats |
 //! | [`wait`] | waiting for a condition, with a limit and its name |
@@ -67,6 +68,7 @@ pub mod realtime;
 pub mod sandboxes;
 pub mod secrets;
 pub mod snapshot;
+pub mod sources;
 pub mod still_works;
 pub mod telegram;
 pub mod tls;

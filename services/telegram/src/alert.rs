@@ -45,7 +45,7 @@ impl<'de> Deserialize<'de> for Alert {
     }
 }
 
-/// Approvals wait for long (sql/idempotent/726_approval_reminders.sql).
+/// Approvals wait for long (sql/idempotent/telegram/726_approval_reminders.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Reminder {
     /// How many wait; at most 1000.
@@ -60,7 +60,7 @@ pub struct Reminder {
     pub is_from_outside: bool,
 }
 
-/// Agents have put a service off for long (sql/idempotent/344_money_deferrals.sql).
+/// Agents have put a service off for long (sql/idempotent/money/344_money_deferrals.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct DeferralAlert {
     pub service: String,
@@ -73,7 +73,7 @@ pub struct DeferralAlert {
     pub actor: String,
 }
 
-/// Tasks wait that no living agent can take (sql/idempotent/210_lanes.sql).
+/// Tasks wait that no living agent can take (sql/idempotent/tasks/210_lanes.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Starvation {
     /// What they require.
@@ -82,7 +82,7 @@ pub struct Starvation {
     pub since: OffsetDateTime,
 }
 
-/// A run of a workflow has failed (sql/idempotent/407_run_ends.sql).
+/// A run of a workflow has failed (sql/idempotent/workflows/407_run_ends.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct FailedRun {
     pub run_id: Uuid,
@@ -90,7 +90,7 @@ pub struct FailedRun {
     pub reason: Option<String>,
 }
 
-/// A schedule starts nothing more by itself (sql/idempotent/406_schedules.sql).
+/// A schedule starts nothing more by itself (sql/idempotent/workflows/406_schedules.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct PausedSchedule {
     pub schedule: String,
@@ -98,7 +98,7 @@ pub struct PausedSchedule {
     pub reason: String,
 }
 
-/// Tasks cost far more than others of their kind (sql/idempotent/650_outliers.sql).
+/// Tasks cost far more than others of their kind (sql/idempotent/costs/650_outliers.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Outliers {
     pub task_kind: String,
@@ -117,7 +117,7 @@ pub struct Outliers {
     pub usual_usd: Decimal,
 }
 
-/// A sandbox does not run any more, and nobody wanted that (sql/idempotent/732_sandbox_money.sql).
+/// A sandbox does not run any more, and nobody wanted that (sql/idempotent/sandboxes/732_sandbox_money.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SandboxAlert {
     pub kind: SandboxKind,
@@ -137,7 +137,7 @@ pub enum SandboxKind {
     Lost,
 }
 
-/// Nothing is heard of who makes sandboxes (sql/idempotent/736_sandbox_upkeep.sql).
+/// Nothing is heard of who makes sandboxes (sql/idempotent/sandboxes/736_sandbox_upkeep.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SilentRunner {
     pub runner: String,
@@ -145,7 +145,7 @@ pub struct SilentRunner {
     pub since: OffsetDateTime,
 }
 
-/// Something was stopped, paused or resumed (sql/idempotent/270_stops.sql).
+/// Something was stopped, paused or resumed (sql/idempotent/tasks/270_stops.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct StopAlert {
     pub kind: StopKind,
@@ -191,7 +191,7 @@ impl StopScope {
     }
 }
 
-/// A limit was reached (sql/idempotent/310_money_windows.sql).
+/// A limit was reached (sql/idempotent/money/310_money_windows.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct BudgetAlert {
     pub kind: Kind,

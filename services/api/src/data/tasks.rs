@@ -153,7 +153,7 @@ pub async fn list(
 }
 
 /// A policy keeps filters from their indexes, so a function finds the ids
-/// (sql/idempotent/240_task_lists.sql).
+/// (sql/idempotent/tasks/240_task_lists.sql).
 fn matching(filter: &TaskFilter, limit: Limit) -> QueryBuilder<Postgres> {
     let mut query = QueryBuilder::new(ALL);
     query

@@ -27,7 +27,7 @@ impl SqlFile {
     }
 }
 
-/// The SQL files of one directory of `sql/`, in the order of their names.
+/// The SQL files of one directory of `sql/` and of its folders, in the order of their names.
 pub(super) fn files(directory: &str) -> Result<Vec<SqlFile>> {
     let Some(dir) = SQL.get_dir(directory) else {
         return Ok(Vec::new());
@@ -35,6 +35,7 @@ pub(super) fn files(directory: &str) -> Result<Vec<SqlFile>> {
     let mut files = Vec::new();
     for file in dir
         .files()
+        .chain(dir.dirs().flat_map(Dir::files))
         .filter(|file| file.path().extension().is_some_and(|it| it == "sql"))
     {
         let name = file
