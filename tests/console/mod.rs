@@ -3,6 +3,9 @@
 //! and ports of its own. What `devart up` puts together is looked at by `installation::demo`, which
 //! runs `journey.mjs` and `many_rows.mjs` there.
 
+mod serving;
+mod worker;
+
 use std::collections::BTreeSet;
 
 use anyhow::Result;

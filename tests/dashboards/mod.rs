@@ -9,7 +9,7 @@ mod rules;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use crate::costs;
+use crate::money::costs;
 use crate::support::Database;
 use crate::support::budget::{budget, charge, service_with};
 use crate::support::queue::{claim, complete, create, fail};

@@ -1,4 +1,4 @@
-//! What comes of events beside new heads and ends (tests/webhooks.rs): drafts, people who ask again,
+//! What comes of events beside new heads and ends (tests/github/webhooks.rs): drafts, people who ask again,
 //! names that change, and what devart makes nothing of.
 
 use anyhow::Result;

@@ -1,6 +1,9 @@
 //! Pull requests, as the database follows them: what comes of deliveries, and what it has the bridge
 //! write.
 
+mod bridge;
+mod docs;
+mod webhooks;
 mod check_names;
 mod checks;
 mod examples;

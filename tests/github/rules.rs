@@ -1,4 +1,4 @@
-//! Rules say what becomes of a repository's pull requests. (Who may set them: tests/privileges.)
+//! Rules say what becomes of a repository's pull requests. (Who may set them: tests/access/privileges.)
 
 use anyhow::Result;
 use serde_json::{Value, json};

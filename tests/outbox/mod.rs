@@ -1,6 +1,7 @@
 //! The outbox with the real database: nothing is lost, nothing is done by two at a time, whatever dies
 //! meanwhile.
 
+mod alert_topics;
 mod delivery;
 mod failure;
 mod growth;

@@ -22,7 +22,7 @@ struct Client {
 
 impl Client {
     fn start(address: &str, token: &str, version: &str) -> Result<Self> {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/supabase_js");
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/supabase/js");
         ensure!(
             std::path::Path::new(folder).join("node_modules").exists(),
             "{folder}/node_modules is missing: devart setup --tests"

@@ -1,6 +1,9 @@
 //! Sandboxes as the database keeps them: who may have one, what ends it, what it costs. What makes
 //! them here is made up (`support/sandboxes.rs`).
 
+mod docs;
+mod door;
+mod local;
 mod egress;
 mod fencing;
 mod money;

@@ -239,7 +239,7 @@ pub async fn buried(executor: impl PgExecutor<'_>) -> sqlx::Result<Vec<Buried>> 
     .await
 }
 
-/// The worker as a process (`tests/outbox_sidecar.rs`).
+/// The worker as a process (`tests/outbox/sidecar_program.rs`).
 pub struct Sidecar {
     child: Child,
     pub url: String,

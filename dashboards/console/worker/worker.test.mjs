@@ -1,4 +1,4 @@
-// The Worker in Cloudflare's own runtime, offline, before a real API (tests/console_worker.rs).
+// The Worker in Cloudflare's own runtime, offline, before a real API (tests/console/worker.rs).
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

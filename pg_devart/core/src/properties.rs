@@ -1,4 +1,4 @@
-//! What holds whatever texts strangers send. The tests below draw them, the targets in `fuzz/` let
+//! What holds whatever texts strangers send. The tests below draw them, the targets in `tests/fuzz/` let
 //! a fuzzer find them; it is compiled for these alone.
 
 use serde_json::Value;

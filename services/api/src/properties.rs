@@ -1,4 +1,4 @@
-//! What holds whatever clients send. The tests below draw it, the targets in `fuzz/` let a fuzzer
+//! What holds whatever clients send. The tests below draw it, the targets in `tests/fuzz/` let a fuzzer
 //! find it; it is compiled for these alone.
 
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};

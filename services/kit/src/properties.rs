@@ -1,4 +1,4 @@
-//! What holds whatever tokens strangers send. The tests below draw them, a target in `fuzz/` lets a
+//! What holds whatever tokens strangers send. The tests below draw them, a target in `tests/fuzz/` lets a
 //! fuzzer find them; it is compiled for these alone.
 
 use futures::FutureExt;

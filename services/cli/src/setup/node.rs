@@ -38,8 +38,8 @@ const OF_TESTS: [&str; 5] = [
     "dashboards/console",
     "dashboards/console/worker",
     "tests/console",
-    "tests/github_bridge",
-    "tests/supabase_js",
+    "tests/github/bridge",
+    "tests/supabase/js",
 ];
 
 /// Sees to it that there is one, which [`command`] runs.

@@ -1,0 +1,23 @@
+//! The HTTP API.
+
+mod behaviour;
+mod broker_logins;
+mod budgets;
+mod caller_cleanup;
+mod connections;
+mod constraints;
+mod cors;
+mod dead_connections;
+mod endurance;
+mod filtered_lists;
+mod github;
+mod hostile_requests;
+mod input;
+mod kept_answers;
+mod pages;
+mod permissions;
+mod readiness;
+mod sessions;
+mod shares;
+mod start;
+mod tls;

@@ -1,0 +1,31 @@
+//! Tasks: claims, leases, dependencies, stops and retention.
+
+mod claim_order;
+mod claim_race;
+mod claim_recall;
+mod counters;
+mod creation;
+mod dependencies;
+mod dependency_chains;
+mod dependency_races;
+mod failure;
+mod history;
+mod in_hand;
+pub mod isolation;
+mod keys;
+mod lane_limits;
+mod lease;
+mod limits;
+mod lists;
+mod maintenance;
+mod messages;
+mod outside_work;
+mod release;
+mod restart;
+mod retention;
+mod set_aside;
+mod states_by_hand;
+mod stop;
+mod stop_doors;
+mod stop_race;
+mod wakeups;
