@@ -1,7 +1,7 @@
 //! What the API does beyond calling functions: long polls, keys, pages, restarts.
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::StopMode;
+use devart_stack::cluster::StopMode;
 use serde_json::{Value, json};
 
 use crate::support::api::Api;

@@ -1,7 +1,7 @@
 //! Ready is who can do the work; who is not says why.
 
 use anyhow::Result;
-use devart_cli::cluster::StopMode;
+use devart_stack::cluster::StopMode;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use devart_cli::random;
+use devart_common::random;
 use devart_tests::certificate::Certificate;
 use reqwest::Method;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -2,7 +2,7 @@
 //! something, one review and one comment.
 
 use anyhow::{Result, ensure};
-use devart_cli::stand_in::github::StandIn;
+use devart_mocks::github::StandIn;
 use serde_json::{Value, json};
 use sqlx::PgPool;
 

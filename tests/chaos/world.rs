@@ -5,8 +5,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::StopMode;
-use devart_cli::stand_in::github::StandIn;
+use devart_mocks::github::StandIn;
+use devart_stack::cluster::StopMode;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, RngExt};

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::cluster::{Cluster, ClusterOptions};
-use devart_cli::rabbitmq::{AgentLogins, NodePorts, RabbitMq};
-use devart_cli::run_as::{ServerUser, run};
-use devart_cli::supervisor::process::Process;
+use devart_common::run_as::{ServerUser, run};
+use devart_stack::cluster::{Cluster, ClusterOptions};
+use devart_stack::rabbitmq::{AgentLogins, NodePorts, RabbitMq};
+use devart_stack::supervisor::process::Process;
 use uuid::Uuid;
 
 /// Root's own: a file with a secret, and a directory of files named as those that we write.
@@ -207,7 +207,7 @@ fn a_pid_file_of_postgres_ends_no_process_of_root() -> Result<()> {
     }
     let clone = std::env::temp_dir().join(format!("devart-links-clone-{}", Uuid::now_v7()));
     std::fs::create_dir_all(clone.join(".devart/run"))?;
-    let layout = devart_cli::layout::Layout {
+    let layout = devart_common::layout::Layout {
         repo: clone.canonicalize()?,
     };
     let postgres = ServerUser::for_server("postgres")?;
@@ -220,7 +220,7 @@ fn a_pid_file_of_postgres_ends_no_process_of_root() -> Result<()> {
         .spawn()?;
     let pid = i32::try_from(child.id())?;
     postgres.write(&data.join("postmaster.pid"), &format!("{pid}\n"))?;
-    devart_cli::supervisor::orphans::stop(&layout)?;
+    devart_stack::supervisor::orphans::stop(&layout)?;
     let is_alive = Process::of(pid).is_some();
     child.kill()?;
     child.wait()?;

@@ -9,7 +9,7 @@ mod worker;
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use devart_cli::ports;
+use devart_stack::ports;
 use tokio::sync::Semaphore;
 
 use crate::support::api::Api;

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use devart_cli::ports;
+use devart_stack::ports;
 
 use crate::support::api::Api;
 use crate::support::wait::ends_within;

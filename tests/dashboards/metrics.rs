@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use devart_cli::stand_in::telegram::StandIn;
+use devart_mocks::telegram::StandIn;
 use serde_json::json;
 
 use crate::support::Database;

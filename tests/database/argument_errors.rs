@@ -4,8 +4,8 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use sqlx::postgres::PgDatabaseError;
 
-use crate::support::sources;
 use crate::support::Database;
+use crate::support::sources;
 
 /// Calls that are refused, with the argument at fault.
 const REFUSED: &[(&str, &str)] = &[

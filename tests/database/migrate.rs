@@ -6,8 +6,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::cluster::{Cluster, ClusterOptions};
-use devart_cli::migrate::{self, Report, migrate};
+use devart_migrate::{Report, migrate};
+use devart_stack::cluster::{Cluster, ClusterOptions};
 use serde_json::json;
 use sqlx::{Connection, PgConnection, PgPool};
 use tokio::runtime::Runtime;
@@ -30,7 +30,7 @@ async fn migrating_twice_changes_nothing() -> Result<()> {
     let second = migrate(&db.url()).await?;
     assert!(second.applied.is_empty(), "{:?}", second.applied);
     assert_eq!(second.idempotent, 0, "nothing has changed");
-    assert_eq!(migrate::outstanding(&db.url()).await?, 0);
+    assert_eq!(devart_migrate::outstanding(&db.url()).await?, 0);
     assert_eq!(snapshot::catalog(&db.owner).await?, catalog);
     assert_eq!(snapshot::rows(&db.owner).await?, rows);
     Ok(())
@@ -55,7 +55,7 @@ async fn only_what_changed_is_run_again_and_what_treats_all() -> Result<()> {
     sqlx::query("update devart_private.idempotent_files set sha256 = '' where name like '155%'")
         .execute(&db.owner)
         .await?;
-    assert_eq!(migrate::outstanding(&db.url()).await?, 1);
+    assert_eq!(devart_migrate::outstanding(&db.url()).await?, 1);
     let report = migrate(&db.url()).await?;
     assert_eq!(
         report.idempotent, 4,
@@ -298,7 +298,7 @@ async fn populate(db: &Database) -> Result<()> {
 #[test]
 fn the_schema_for_supabase_is_that_of_sql() -> Result<()> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../supabase/schema.sql");
-    let is_current = std::fs::read_to_string(file)? == migrate::script()?;
+    let is_current = std::fs::read_to_string(file)? == devart_migrate::script()?;
     assert!(is_current, "run: devart schema > supabase/schema.sql");
     Ok(())
 }
@@ -402,7 +402,7 @@ async fn what_was_changed_by_hand_is_mended_by_the_next_migrate() -> Result<()> 
 
 #[tokio::test]
 async fn nobody_is_told_to_end_a_session_of_a_copy_of_the_database() -> Result<()> {
-    const HOLDER: &str = include_str!("../../services/cli/src/migrate/oldest_holder.sql");
+    const HOLDER: &str = include_str!("../../services/cli/migrate/src/oldest_holder.sql");
     let (db, copy) = (Database::create().await?, Database::create().await?);
     let mut sessions = Vec::new();
     for (database, name) in [(&copy, "of the copy"), (&db, "in the way")] {

@@ -4,7 +4,7 @@
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use devart_cli::setup::pgbouncer::{BOOKWORM, TRIXIE, VERSIONS, Version};
+use devart_stack::setup::pgbouncer::{BOOKWORM, TRIXIE, VERSIONS, Version};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 

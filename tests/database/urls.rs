@@ -1,9 +1,9 @@
 //! A database that is named as libpq names it, behind a Unix socket.
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::{Cluster, ClusterOptions, OWNER, StopMode};
-use devart_cli::database;
-use devart_cli::migrate::migrate;
+use devart_common::database;
+use devart_migrate::migrate;
+use devart_stack::cluster::{Cluster, ClusterOptions, OWNER, StopMode};
 
 use crate::support::cluster::directory;
 

@@ -1,7 +1,7 @@
 //! docs/github.md does what it says, with the real bridge and what stands in for GitHub.
 
 use anyhow::Result;
-use devart_cli::stand_in::github::StandIn;
+use devart_mocks::github::StandIn;
 
 use crate::support::api::Api;
 use crate::support::github::PAYLOAD;

@@ -18,7 +18,7 @@ struct Event {
 }
 
 fn events() -> Result<Vec<Event>> {
-    let package = "github_bridge/node_modules/@octokit/webhooks-examples";
+    let package = "github/bridge/node_modules/@octokit/webhooks-examples";
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(package);
     ensure!(
         folder.exists(),

@@ -2,10 +2,9 @@
 //! write.
 
 mod bridge;
-mod docs;
-mod webhooks;
 mod check_names;
 mod checks;
+mod docs;
 mod examples;
 mod feedback;
 mod files;
@@ -14,6 +13,7 @@ mod intake;
 mod missed;
 mod outages;
 mod rules;
+mod webhooks;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::realtime;
+use devart_stack::realtime;
 use sqlx::{Connection, PgConnection};
 use tokio::time::{sleep, timeout};
 

@@ -7,8 +7,8 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::ports;
-use devart_cli::stand_in::{github, mail, telegram};
+use devart_mocks::{github, mail, telegram};
+use devart_stack::ports;
 
 use super::{Clone, text};
 use crate::support::wait::within;

@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::env_file::quote;
-use devart_cli::postgres::Postgres;
+use devart_common::env_file::quote;
+use devart_stack::postgres::Postgres;
 
 use super::doctor::{Finding, as_printed};
 use super::{Clone, free_ports, text};

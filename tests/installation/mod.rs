@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::bridges::{BRIDGES, Bridge};
-use devart_cli::ports;
+use devart_stack::bridges::{BRIDGES, Bridge};
+use devart_stack::ports;
 use devart_tests::guard;
 use serde_json::Value;
 use uuid::Uuid;
@@ -65,7 +65,7 @@ impl Clone {
         // Closed to others, as cargo leaves them under a narrow umask.
         let programs = root.join("programs");
         std::fs::create_dir(&programs)?;
-        for name in devart_cli::setup::programs::names() {
+        for name in devart_stack::setup::programs::names() {
             let copy = programs.join(&name);
             program::copy(&name, &copy)?;
             std::fs::set_permissions(&copy, Permissions::from_mode(0o700))?;

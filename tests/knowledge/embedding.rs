@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use devart_cli::stand_in::openai::{FATAL, REFUSED, StandIn, Trouble};
+use devart_mocks::openai::{FATAL, REFUSED, StandIn, Trouble};
 
 use super::{add, database, titles, until_embedded, until_prepared};
 use crate::support::Database;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use anyhow::Result;
-use devart_cli::commands::knowledge::{Imported, import};
-use devart_cli::progress::Stage;
-use devart_cli::random;
+use devart_common::progress::Stage;
+use devart_common::random;
+use devart_operator::commands::knowledge::{Imported, import};
 
 use crate::support::Database;
 

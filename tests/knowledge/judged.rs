@@ -7,9 +7,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::documents;
-use devart_cli::layout::cache_dir;
-use devart_cli::setup::embedding_model;
+use devart_common::layout::cache_dir;
+use devart_operator::documents;
+use devart_stack::setup::embedding_model;
 use serde::Deserialize;
 
 use super::{database, until_embedded_within, until_prepared};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
-use devart_cli::stand_in::openai::{StandIn, Trouble};
+use devart_mocks::openai::{StandIn, Trouble};
 use rust_decimal::Decimal;
 
 use super::{add, database, until_embedded, with_paid_model};

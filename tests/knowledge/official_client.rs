@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::stand_in::openai::{StandIn, Trouble};
+use devart_mocks::openai::{StandIn, Trouble};
 use serde_json::{Value, json};
 use tokio::process::Command;
 

@@ -3,7 +3,7 @@
 use std::process::{Child, Command};
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 use serde_json::Value;
 use uuid::Uuid;
 

@@ -1,8 +1,7 @@
 //! How much room the outbox takes.
 
 use anyhow::{Result, ensure};
-use devart_cli::cluster::{Cluster, ClusterOptions};
-use devart_cli::migrate;
+use devart_stack::cluster::{Cluster, ClusterOptions};
 use sqlx::PgPool;
 
 use crate::support::outbox::{enable, enqueue};
@@ -21,7 +20,7 @@ async fn the_table_does_not_grow_however_much_goes_through_it() -> Result<()> {
         ..ClusterOptions::for_tests()
     })?;
     let url = cluster.url("devart");
-    migrate::migrate(&url).await?;
+    devart_migrate::migrate(&url).await?;
     let pool = PgPool::connect(&url).await?;
     enable(&pool).await?;
     let mut sizes = Vec::new();

@@ -1,8 +1,8 @@
 //! Workers go on through a restart of Postgres, orderly or not.
 
 use anyhow::Result;
-use devart_cli::cluster::{Cluster, StopMode};
 use devart_kit::outbox::OutboxOptions;
+use devart_stack::cluster::{Cluster, StopMode};
 use sqlx::postgres::PgPoolOptions;
 
 use super::{is_empty, work};

@@ -1,7 +1,7 @@
 //! WebSockets through the API: somebody else answers behind it, and what they say is theirs.
 
 use anyhow::Result;
-use devart_cli::ports;
+use devart_stack::ports;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

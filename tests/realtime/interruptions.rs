@@ -1,7 +1,7 @@
 //! Whoever may have missed something is told so, and nothing stays behind in the database.
 
 use anyhow::Result;
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 use serde_json::json;
 
 use super::World;
@@ -79,7 +79,7 @@ async fn a_database_that_writes_too_little_is_named() -> Result<()> {
         settings: vec![("wal_level".to_owned(), "replica".to_owned())],
         ..ClusterOptions::for_tests()
     })?;
-    let port = devart_cli::ports::any_free()?;
+    let port = devart_stack::ports::any_free()?;
     let realtime = Realtime::launch(&cluster.realtime_url(DATABASE), port, &[])?;
     eventually("it says what is missing", async || {
         let said = realtime.readiness().await?;

@@ -1,9 +1,9 @@
 //! Pages follow tables as they change: the real service on a real database, and pages that speak its
 //! protocol by themselves. With the client of Supabase: `supabase_js.rs`.
 
-mod door;
 mod changes;
 mod conversation;
+mod door;
 mod filters;
 mod interruptions;
 mod many;

@@ -3,9 +3,9 @@
 
 mod docs;
 mod door;
-mod local;
 mod egress;
 mod fencing;
+mod local;
 mod money;
 mod races;
 mod requests;

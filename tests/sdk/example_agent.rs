@@ -2,7 +2,7 @@
 //! money that it spent.
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::stand_in::{github, openai};
+use devart_mocks::{github, openai};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
 use uuid::Uuid;

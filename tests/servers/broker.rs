@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::disk;
-use devart_cli::ports::any_free;
-use devart_cli::rabbitmq::{self, AgentLogins, NodePorts, RabbitMq};
+use devart_stack::disk;
+use devart_stack::ports::any_free;
+use devart_stack::rabbitmq::{self, AgentLogins, NodePorts, RabbitMq};
 use lapin::{Connection, ConnectionProperties};
 use serde_json::json;
 use tokio::sync::OnceCell;

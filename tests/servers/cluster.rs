@@ -7,8 +7,8 @@ use std::process::Child;
 use std::sync::OnceLock;
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::{Cluster, ClusterOptions, OWNER, StopMode};
-use devart_cli::{migrate, random};
+use devart_common::random;
+use devart_stack::cluster::{Cluster, ClusterOptions, OWNER, StopMode};
 
 use crate::wait::eventually;
 use crate::{guard, verifier};
@@ -147,7 +147,7 @@ fn make_template() -> Result<Guarded> {
 
 /// Migrates a database and sets the passwords of the cluster's logins.
 pub async fn migrate_with_logins(url: &str) -> Result<()> {
-    migrate::migrate(url).await?;
+    devart_migrate::migrate(url).await?;
     for (login, password) in [
         ("authenticator".to_owned(), AUTHENTICATOR_PASSWORD),
         (bridge_login("rabbitmq"), BRIDGE_PASSWORD),
@@ -158,7 +158,7 @@ pub async fn migrate_with_logins(url: &str) -> Result<()> {
         ("devart_grafana".to_owned(), GRAFANA_PASSWORD),
         ("devart_realtime".to_owned(), REALTIME_PASSWORD),
     ] {
-        migrate::set_login_password(url, &login, &verifier::of(password))
+        devart_migrate::set_login_password(url, &login, &verifier::of(password))
             .await
             .with_context(|| format!("setting the password of {login}"))?;
     }

@@ -1,8 +1,8 @@
 //! Accounts that Supabase Auth keeps: devart gives them roles and leaves them alone.
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::ClusterOptions;
-use devart_cli::migrate::migrate;
+use devart_migrate::migrate;
+use devart_stack::cluster::ClusterOptions;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 use tokio::sync::OnceCell;

@@ -1,7 +1,7 @@
 //! devart beside Supabase: what `supabase/` holds, and a database whose accounts belong to Supabase
 //! Auth.
 
-mod js;
 mod accounts;
 mod files;
+mod js;
 mod realtime;

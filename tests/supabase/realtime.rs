@@ -1,7 +1,7 @@
 //! What pages can follow as it changes: docs/decisions/realtime-tables.md.
 
 use anyhow::Result;
-use devart_cli::migrate::migrate;
+use devart_migrate::migrate;
 use sqlx::PgPool;
 
 use crate::support::Database;

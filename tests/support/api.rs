@@ -4,7 +4,7 @@ use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 use devart_tests::certificate::Certificate;
 
 use super::caller::{Caller, JWT_SECRET};

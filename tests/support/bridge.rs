@@ -4,7 +4,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 
 use super::database::Database;
 use super::http::Http;

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use std::thread;
 
 use anyhow::Result;
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 pub use devart_tests::cluster::{DATABASE, Guarded, directory};
 
 use super::operator;

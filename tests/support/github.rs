@@ -1,7 +1,7 @@
 //! GitHub, as far as it delivers webhooks.
 
 use anyhow::Result;
-use devart_cli::bridges::BRIDGES;
+use devart_stack::bridges::BRIDGES;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
@@ -9,7 +9,7 @@ use super::api::Api;
 use super::http::{Answer, send};
 
 /// A delivery as GitHub documents it.
-pub const PAYLOAD: &str = include_str!("../../services/cli/src/demo/pull_request.opened.json");
+pub const PAYLOAD: &str = include_str!("../../services/cli/demo/src/pull_request.opened.json");
 
 /// What the bridge to GitHub delivers.
 pub fn topics() -> &'static [&'static str] {

@@ -6,8 +6,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
-use devart_cli::stand_in::github;
+use devart_mocks::github;
+use devart_stack::ports;
 
 use super::database::Database;
 use super::http::Http;

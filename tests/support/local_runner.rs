@@ -8,7 +8,7 @@ use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 use serde_json::Value;
 use uuid::Uuid;
 

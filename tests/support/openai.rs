@@ -3,7 +3,7 @@
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 
 use super::database::Database;
 use super::http::Http;

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
 use devart_kit::config::{PoolArgs, Pooler};
 use devart_kit::db::{self, Database as Door};
 use devart_kit::outbox::{self, Delivery, HandlerError, OutboxHandler, OutboxOptions};
+use devart_stack::ports;
 use serde::Deserialize;
 use serde_json::json;
 use sqlx::PgExecutor;

@@ -1,7 +1,7 @@
 //! A broker that asks the API which agents to let in, as `devart up` sets it up.
 
 use anyhow::Result;
-use devart_cli::rabbitmq::AgentLogins;
+use devart_stack::rabbitmq::AgentLogins;
 use serde_json::json;
 
 use super::api::Api;

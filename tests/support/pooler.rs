@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::ports;
-use devart_cli::setup::pgbouncer::Version;
+use devart_stack::ports;
+use devart_stack::setup::pgbouncer::Version;
 use devart_tests::cluster::{AUTHENTICATOR_PASSWORD, BRIDGE_PASSWORD};
 use uuid::Uuid;
 

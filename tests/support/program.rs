@@ -6,8 +6,8 @@ use std::process::Child;
 use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, bail, ensure};
-use devart_cli::layout::Layout;
-use devart_cli::setup::node;
+use devart_common::layout::Layout;
+use devart_stack::setup::node;
 use tokio::process::Command;
 
 /// Where cargo puts programs: next to the folder of this test binary. Cargo does not build other

@@ -4,7 +4,11 @@ use std::path::{Path, PathBuf};
 
 /// Every file below a folder, which is named from the repository's root.
 pub fn below(folder: &str) -> Vec<PathBuf> {
-    files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder))
+    files_in(
+        &Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("..")
+            .join(folder),
+    )
 }
 
 fn files_in(folder: &Path) -> Vec<PathBuf> {

@@ -5,7 +5,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::ports;
+use devart_stack::ports;
 
 use super::http::Http;
 use super::program::{self, ask_to_stop, collect};

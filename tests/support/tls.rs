@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use devart_cli::random;
+use devart_common::random;
 use devart_tests::certificate::Certificate;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;

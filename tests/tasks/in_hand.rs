@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use anyhow::Result;
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 use futures::future::try_join_all;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;

@@ -6,7 +6,6 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 
-use crate::support::sources;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{
@@ -15,6 +14,7 @@ use crate::support::budget::{
 };
 use crate::support::maintenance::maintain;
 use crate::support::queue::{claim, claim_batch, create, expire_lease, make_due, status, task};
+use crate::support::sources;
 use crate::support::wait::eventually;
 
 /// Takes, in this session and for good, every advisory lock that anybody else holds at the moment.

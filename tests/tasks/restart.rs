@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use devart_cli::cluster::{Cluster, StopMode};
+use devart_stack::cluster::{Cluster, StopMode};
 use sqlx::postgres::PgPoolOptions;
 use sqlx::{Connection, PgConnection, PgPool};
 use uuid::Uuid;

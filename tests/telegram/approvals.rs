@@ -1,7 +1,7 @@
 //! Approvals with buttons: told, decided there or elsewhere, and shown as they stand.
 
 use anyhow::{Context, Result};
-use devart_cli::stand_in::telegram::{Message, Trouble};
+use devart_mocks::telegram::{Message, Trouble};
 use serde_json::json;
 use uuid::Uuid;
 

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::stand_in::telegram::Message;
+use devart_mocks::telegram::Message;
 use uuid::Uuid;
 
 use super::Alerting;

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::migrate::migrate;
+use devart_migrate::migrate;
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::runtime::Runtime;
 

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, anyhow, ensure};
-use devart_cli::layout::Layout;
-use devart_cli::postgres::Postgres;
-use devart_cli::random;
+use devart_common::layout::Layout;
+use devart_common::random;
+use devart_stack::postgres::Postgres;
 use pgrx_sql_entity_graph::section::decode_entities;
 use pgrx_sql_entity_graph::{ControlFile, PgrxSql, SqlGraphEntity};
 

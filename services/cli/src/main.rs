@@ -5,14 +5,16 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
-use devart_cli::commands::{
-    agent, approval, costs, doctor, down, github, knowledge, marketplace, migrate, outbox, sandbox,
-    schedule, service_account, settings, stand_in, status, stop, telegram, token, up, user, why,
-    with_assertions, workflow,
+use devart_common::layout::Layout;
+use devart_common::{output, say, warn};
+use devart_operator::commands::{
+    agent, approval, costs, github, knowledge, marketplace, migrate, outbox, sandbox, schedule,
+    service_account, settings, stop, telegram, token, user, why, workflow,
 };
-use devart_cli::layout::Layout;
-use devart_cli::people::Role;
-use devart_cli::{demo, logs, names, output, say, setup, supervisor, warn};
+use devart_operator::names;
+use devart_operator::people::Role;
+use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions};
+use devart_stack::{logs, setup, supervisor};
 use nix::sys::stat::{Mode, umask};
 
 /// One command to a working control plane for GenAI agents.
@@ -206,15 +208,16 @@ async fn run(command: Command) -> Result<()> {
             no_demo,
             no_setup,
         } => {
-            up::run(
-                &Layout::find()?,
-                up::Options {
-                    foreground,
-                    demo: !no_demo,
-                    setup: !no_setup,
-                },
-            )
-            .await
+            let layout = Layout::find()?;
+            let options = up::Options {
+                foreground,
+                setup: !no_setup,
+            };
+            let demonstrate = async |database_url: &str| match no_demo {
+                true => Ok(()),
+                false => devart_demo::first_start(&layout, database_url).await,
+            };
+            up::run(&layout, options, demonstrate).await
         }
         Command::Down => down::run(&Layout::find()?),
         Command::Setup { tests } => setup::run(&Layout::find()?, tests).map(drop),
@@ -252,8 +255,8 @@ async fn run(command: Command) -> Result<()> {
         Command::Resume(it) => stop::resume(&it).await,
         Command::Costs(it) => costs::run(&it).await,
         Command::Why(it) => why::run(&it).await,
-        Command::Demo => demo::run(&Layout::find()?).await,
-        Command::DemoAgent => demo::resident::run().await,
+        Command::Demo => devart_demo::run(&Layout::find()?).await,
+        Command::DemoAgent => devart_demo::resident::run().await,
         Command::WithAssertions { command } => with_assertions::run(&Layout::find()?, &command),
         Command::StandIn { bridge, port } => stand_in::run(&bridge, port).await,
         Command::Supervise { .. } => unreachable!("main runs it without this runtime"),
@@ -261,7 +264,7 @@ async fn run(command: Command) -> Result<()> {
 }
 
 fn print_schema() -> Result<()> {
-    output::print(&devart_cli::migrate::script()?);
+    output::print(&devart_migrate::script()?);
     Ok(())
 }
 

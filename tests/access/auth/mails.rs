@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
-use devart_cli::stand_in::mail::{Received, StandIn};
+use devart_mocks::mail::{Received, StandIn};
 use serde_json::json;
 
 use super::{PASSWORD, account, log_in, post_from, token};

@@ -1,8 +1,8 @@
 //! An installation in which every kind of secret was used, and what they are.
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::stand_in::mail::StandIn;
 use devart_kit::password;
+use devart_mocks::mail::StandIn;
 use reqwest::Method;
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! What admins do about people, and what everybody keeps for themselves.
 
 use anyhow::{Context, Result};
-use devart_cli::stand_in::mail::StandIn;
+use devart_mocks::mail::StandIn;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

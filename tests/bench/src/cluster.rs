@@ -4,7 +4,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 use devart_tests::cluster::{DATABASE, Guarded, migrate_with_logins};
 
 /// A migrated database with the bare tables beside it.

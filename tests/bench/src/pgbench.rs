@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
-use devart_cli::postgres::Postgres;
+use devart_stack::postgres::Postgres;
 
 use crate::cluster::BenchCluster;
 

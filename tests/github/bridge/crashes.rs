@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::stand_in::github::Trouble;
+use devart_mocks::github::Trouble;
 use serde_json::json;
 
 use super::way_round::{open_pull, pull_request};

@@ -1,7 +1,7 @@
 //! Events that GitHub could not deliver: it is asked to deliver them again, once.
 
 use anyhow::Result;
-use devart_cli::stand_in::github::Trouble;
+use devart_mocks::github::Trouble;
 use serde_json::json;
 
 use super::{World, answer};

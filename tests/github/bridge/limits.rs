@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use devart_cli::stand_in::github::{Received, Trouble};
+use devart_mocks::github::{Received, Trouble};
 
 use super::{World, check};
 use crate::support::wait::eventually;

@@ -165,7 +165,7 @@ fn secrets(world: &World) -> Vec<String> {
 #[tokio::test]
 async fn a_github_that_is_away_is_no_secret() -> Result<()> {
     let world = World::create().await?;
-    let nobody = format!("http://127.0.0.1:{}", devart_cli::ports::any_free()?);
+    let nobody = format!("http://127.0.0.1:{}", devart_stack::ports::any_free()?);
     let bridge = GithubBridge::start(&world.db, &nobody).await?;
     assert_eq!(bridge.readiness().await?, "ok", "nobody has tried");
     world.check(None).await?;

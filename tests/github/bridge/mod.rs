@@ -15,7 +15,7 @@ mod way_round;
 use std::time::Duration;
 
 use anyhow::Result;
-use devart_cli::stand_in::github::{StandIn, Trouble};
+use devart_mocks::github::{StandIn, Trouble};
 use serde_json::{Value, json};
 
 use crate::support::Database;

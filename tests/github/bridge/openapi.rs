@@ -7,9 +7,9 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::ports;
-use devart_cli::stand_in::github::Received;
 use devart_kit::http_client;
+use devart_mocks::github::Received;
+use devart_stack::ports;
 use reqwest::Client;
 use reqwest::header::AUTHORIZATION;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! What GitHub refuses is buried with its words, and takes nothing else along.
 
 use anyhow::Result;
-use devart_cli::stand_in::github::Trouble;
+use devart_mocks::github::Trouble;
 use serde_json::json;
 
 use super::{HEAD, KIND, REPOSITORY, World, answer, check};

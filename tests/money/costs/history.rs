@@ -1,7 +1,7 @@
 //! What a new installation has to show.
 
 use anyhow::{Context, Result};
-use devart_cli::demo::history;
+use devart_demo::history;
 use rust_decimal::Decimal;
 
 use super::add_up;

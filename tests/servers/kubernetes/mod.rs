@@ -17,9 +17,9 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::ports::any_free;
-use devart_cli::setup::kubernetes as programs;
 use devart_kit::http_client::install_ring;
+use devart_stack::ports::any_free;
+use devart_stack::setup::kubernetes as programs;
 use k8s_openapi::api::core::v1::{Namespace, ServiceAccount};
 use kube::api::PostParams;
 use kube::config::{KubeConfigOptions, Kubeconfig};

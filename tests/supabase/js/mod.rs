@@ -9,7 +9,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use devart_cli::ports;
+use devart_stack::ports;
 use tokio::process::Command;
 use uuid::Uuid;
 

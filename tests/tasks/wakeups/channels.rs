@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use anyhow::Result;
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 use sqlx::AssertSqlSafe;
 use sqlx::postgres::{PgListener, PgNotification};
 

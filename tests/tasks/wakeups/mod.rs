@@ -9,7 +9,7 @@ mod visibility;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_cli::cluster::Cluster;
+use devart_stack::cluster::Cluster;
 use sqlx::postgres::{PgListener, PgNotification};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tokio::time::timeout;

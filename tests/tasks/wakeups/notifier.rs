@@ -1,7 +1,7 @@
 //! What can happen to the notifier.
 
 use anyhow::Result;
-use devart_cli::cluster::{Cluster, ClusterOptions, StopMode};
+use devart_stack::cluster::{Cluster, ClusterOptions, StopMode};
 
 use super::{PATIENCE, listen, next, session, wake_in_a_crowd};
 use crate::support::cluster;

@@ -1,7 +1,7 @@
 //! No wake-up comes too early, or for nothing.
 
 use anyhow::{Result, bail, ensure};
-use devart_cli::cluster::ClusterOptions;
+use devart_stack::cluster::ClusterOptions;
 use sqlx::PgConnection;
 
 use super::{create_rows, listen, next, run, session};

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use devart_cli::layout::Layout;
-use devart_cli::setup::node;
+use devart_common::layout::Layout;
+use devart_stack::setup::node;
 use serde_json::Value;
 
 use super::memory::BenchApi;

@@ -1,0 +1,88 @@
+//! What an installation has recorded about itself, for commands that talk to its servers.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, Result, bail};
+use sqlx::PgConnection;
+use url::Url;
+
+use crate::database;
+use crate::env_file;
+use crate::layout::Layout;
+use crate::sourced::INSTALLATION;
+use crate::whose;
+
+/// The content of `.devart/env`.
+pub struct Installation {
+    values: BTreeMap<String, String>,
+}
+
+impl Installation {
+    /// Reads the record. An address in the environment does not count: it may belong to another
+    /// installation. Nor does the record of a clone of which this one is a copy.
+    pub fn open(layout: &Layout) -> Result<Self> {
+        layout.refuse_state_of_another()?;
+        let values = env_file::read(&layout.env_file())?;
+        if values.is_empty() {
+            bail!("nothing is set up here yet; run `devart up`");
+        }
+        if let Some(original) = copied_from(&values, layout) {
+            bail!(
+                "{} is the record of the clone in {}, of which this one is a copy; `devart up` \
+                 makes one of its own",
+                layout.env_file().display(),
+                original.display()
+            );
+        }
+        Ok(Self { values })
+    }
+
+    /// One recorded value.
+    pub fn get(&self, name: &str) -> Result<&str> {
+        self.values
+            .get(name)
+            .map(String::as_str)
+            .with_context(|| format!(".devart/env has no {name}; run `devart up`"))
+    }
+
+    /// Whether a value is recorded.
+    pub fn has(&self, name: &str) -> bool {
+        self.values.contains_key(name)
+    }
+
+    /// The owner's connection string.
+    pub fn database_url(&self) -> Result<&str> {
+        self.get("DATABASE_URL")
+    }
+
+    /// The password of the broker's own user.
+    pub fn broker_password(&self) -> Option<String> {
+        broker_password(&self.values)
+    }
+
+    /// Connects as the owner.
+    pub async fn connect(&self) -> Result<PgConnection> {
+        database::connect(self.database_url()?)
+            .await
+            .context("could not connect to the database; is it running? `devart status` tells")
+    }
+}
+
+/// The other clone that a record is about: this one is a copy of it.
+pub fn copied_from<'a>(record: &'a BTreeMap<String, String>, layout: &Layout) -> Option<&'a Path> {
+    let clone = Path::new(record.get(INSTALLATION)?);
+    (!whose::is_ours(clone, &layout.repo)).then_some(clone)
+}
+
+/// The recorded password of the broker's user. Earlier versions had agents use it, too.
+pub fn broker_password(recorded: &BTreeMap<String, String>) -> Option<String> {
+    let urls = ["RABBITMQ_BRIDGE_URL", "RABBITMQ_URL"];
+    let mut urls = urls.iter().filter_map(|name| recorded.get(*name));
+    urls.find_map(|url| password_of(url))
+}
+
+/// The password in a URL.
+pub fn password_of(url: &str) -> Option<String> {
+    Url::parse(url).ok()?.password().map(str::to_owned)
+}

@@ -1,0 +1,47 @@
+//! What the demo shows of knowledge: devart's own documents, and a question that they answer.
+
+use anyhow::{Context, Result};
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_common::progress::Stage;
+use devart_operator::api::Api;
+use devart_operator::commands::knowledge;
+use serde_json::json;
+
+use super::steps::Steps;
+
+/// What somebody might ask who has just come; no title says it in these words.
+const QUESTION: &str = "What happens to a task when its worker crashes?";
+
+/// Adds the documents. They are embedded in the background.
+pub async fn import(layout: &Layout, installation: &Installation) -> Result<()> {
+    let folder = layout.repo.join("docs");
+    let mut db = installation.connect().await?;
+    let stage = Stage::begin("knowledge");
+    let imported = knowledge::import(&mut db, &folder, "devart", "internal", false, &stage).await;
+    stage.end(imported.map(|(done, _)| {
+        let documents = done.new + done.changed + done.unchanged;
+        ((), format!("{documents} documents of devart"))
+    }))
+}
+
+/// Asks, and prints what was found.
+pub async fn ask(api: &Api) -> Result<()> {
+    let steps = Steps::begin("Knowledge: the documents of devart answer a question.");
+    steps.say(QUESTION);
+    let body = json!({"query": QUESTION, "max_results": 3});
+    let answer = api.post("/api/knowledge/search", &body).await?;
+    let found = answer["items"]
+        .as_array()
+        .context("the answer has no items")?;
+    for passage in found {
+        let text = |name: &str| passage[name].as_str().unwrap_or_default();
+        let place = format!("{} > {}", text("title"), text("headings"));
+        steps.say(&format!("{}: {place}", text("source")));
+    }
+    steps.say(&match answer["embedding_model"].as_str() {
+        Some(model) => format!("found by words, and by meaning with {model}"),
+        None => "found by words; what they mean is embedded in the background".to_owned(),
+    });
+    Ok(())
+}

@@ -1,0 +1,90 @@
+//! `devart demo`: the main job, start to end, against the running installation. A real pull request
+//! arrives as GitHub would deliver it, and a workflow reviews it. Another one does research. Then
+//! an agent spends a budget to its end, another one runs in a sandbox what it does not trust, people
+//! share workflows and agents, and devart's own documents answer a question. At the end work goes
+//! on, and some of it waits for people.
+
+// They panic when nobody reads, or the disk is full; `output` does not.
+#![deny(clippy::print_stdout, clippy::print_stderr)]
+
+#[macro_use]
+extern crate devart_common;
+
+mod agent;
+mod alerts;
+mod delivery;
+pub mod history;
+mod kept_answer;
+mod knowledge;
+mod marketplace;
+mod money;
+mod paid_sandbox;
+mod present;
+mod pull_request;
+mod registered;
+mod report;
+mod research;
+pub mod resident;
+mod review;
+mod run;
+mod sandbox;
+mod services;
+mod steps;
+mod workflow;
+
+use anyhow::{Context, Result};
+use devart_common::database;
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_operator::api::Api;
+use devart_operator::commands::token;
+use devart_operator::people::Role;
+use sqlx::Connection;
+
+use alerts::Alerts;
+
+/// Runs the main job, the research, the stories about money, a sandbox and the marketplace and a
+/// search once, prints each step, and leaves work that goes on.
+pub async fn run(layout: &Layout) -> Result<()> {
+    let installation = Installation::open(layout)?;
+    let admin = token::make(layout, Role::Admin, 1).await?;
+    let admin = Api::new(installation.get("API_URL")?, &admin)?;
+    let supervisor = admin.with_token(&token::make(layout, Role::Supervisor, 1).await?);
+    knowledge::import(layout, &installation).await?;
+    say!("");
+    review::run(layout, &admin, &supervisor).await?;
+    say!("");
+    research::run(layout, &admin).await?;
+    say!("");
+    let alerts = Alerts::open(layout).await?;
+    let mut database = installation.connect().await?;
+    money::run(&admin, &supervisor, alerts, &mut database).await?;
+    say!("");
+    sandbox::run(&admin, &supervisor, &mut database).await?;
+    say!("");
+    marketplace::run(layout, &supervisor).await?;
+    say!("");
+    knowledge::ask(&admin).await?;
+    say!("");
+    present::run(layout, &admin, &supervisor).await
+}
+
+/// Runs the demo at the end of `devart up`, unless the database has tasks already.
+pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
+    let mut connection = database::connect(database_url)
+        .await
+        .context("connecting to the database")?;
+    let has_tasks: bool = sqlx::query_scalar("select exists (select from devart.tasks)")
+        .fetch_one(&mut connection)
+        .await
+        .context("looking for tasks")?;
+    if has_tasks {
+        return connection.close().await.context("closing the connection");
+    }
+    say!("");
+    if let Some(history) = history::make(&mut connection).await? {
+        say!("{history}\n");
+    }
+    connection.close().await.context("closing the connection")?;
+    run(layout).await.context("the demo failed")
+}

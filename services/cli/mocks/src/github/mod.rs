@@ -1,0 +1,341 @@
+//! A stand-in for GitHub: answers as its published description says, as far as the bridge asks, keeps
+//! what a person would see on a pull request, and misbehaves when it is told to.
+//!
+//! It hears of a pull request as devart does: `POST /_deliveries` with the body of GitHub's delivery.
+//! `GET /_seen` lists what is on the pull requests.
+
+mod answers;
+mod lines;
+mod seen;
+mod world;
+
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use anyhow::Result;
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use http_body_util::Full;
+use hyper::body::{Bytes, Incoming};
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use hyper::{HeaderMap, Request, Response};
+use rsa::RsaPrivateKey;
+use rsa::pkcs1::EncodeRsaPrivateKey;
+use rsa::rand_core::OsRng;
+use serde_json::Value;
+
+use self::world::{Asked, Reply, World};
+use super::server::{Answer, AnswersHttp, Server, lock, read_body, remember};
+
+/// The stand-in of an installation.
+pub const STAND_IN: super::StandIn = super::StandIn {
+    part: "github-stand-in",
+    port: 8097,
+    instead_of: "GITHUB_APP_ID",
+    asked_for_by: None,
+    takes: "reviews",
+    settings,
+    serve: |port| Box::pin(serve(port)),
+};
+
+const LONGEST_REQUEST: usize = 4 << 20;
+
+/// What becomes of a request instead of a proper answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Trouble {
+    /// This status, with so many seconds to wait.
+    Limited { status: u16, retry_after: u64 },
+    /// 403, since none is left for so many seconds.
+    Spent { seconds: u64 },
+    /// An answer with this status and message.
+    Answer { status: u16, message: String },
+    /// The repository has another name: this path is to be asked instead.
+    Moved { to: String },
+    /// A proper answer, late.
+    Slow(Duration),
+    /// The connection is closed, and nothing done.
+    Dropped,
+    /// It is done, and the connection closed without an answer.
+    HungUp,
+    /// It is done, but the answer never comes.
+    Unanswered,
+}
+
+/// A request as it came.
+#[derive(Debug, Clone)]
+pub struct Received {
+    /// When it had arrived.
+    pub at: Instant,
+    /// Method, path and query.
+    pub what: String,
+    /// Who it said it was.
+    pub authorization: String,
+    /// Its JSON; null without any.
+    pub body: Value,
+    /// What was answered; none when nothing was.
+    pub status: Option<u16>,
+}
+
+/// A running stand-in; it ends when this is dropped.
+pub struct StandIn {
+    server: Server,
+    book: Arc<Book>,
+}
+
+struct Book {
+    world: Mutex<World>,
+    received: Mutex<Vec<Received>>,
+    /// For requests with these words in method and path.
+    troubles: Mutex<Vec<(String, Trouble)>>,
+    tells: bool,
+}
+
+/// Where a stand-in on this port answers.
+pub fn url(port: u16) -> String {
+    format!("http://127.0.0.1:{port}")
+}
+
+/// A private key for an App that nobody else knows, in one line.
+///
+/// # Panics
+/// When the operating system gives no random numbers.
+pub fn private_key() -> String {
+    // Nobody checks its signatures, so it may be short, and is made at once.
+    let key = RsaPrivateKey::new(&mut OsRng, 1024).expect("a key");
+    let key = key.to_pkcs1_der().expect("a key that was just made");
+    BASE64_STANDARD.encode(key.as_bytes())
+}
+
+fn settings(port: u16) -> Vec<(&'static str, String)> {
+    vec![
+        ("GITHUB_APP_ID", world::APP.to_string()),
+        ("GITHUB_APP_PRIVATE_KEY", private_key()),
+        ("GITHUB_API_URL", url(port)),
+    ]
+}
+
+async fn serve(port: u16) -> Result<()> {
+    let mut stand_in = StandIn::open(port, true).await?;
+    say!("standing in for GitHub at {}", stand_in.url());
+    stand_in.server.ended().await
+}
+
+impl StandIn {
+    /// Starts a stand-in on a free port.
+    pub async fn start() -> Result<Self> {
+        Self::open(0, false).await
+    }
+
+    async fn open(port: u16, tells: bool) -> Result<Self> {
+        let book = Arc::new(Book {
+            world: Mutex::default(),
+            received: Mutex::default(),
+            troubles: Mutex::default(),
+            tells,
+        });
+        let server = Server::http(port, Arc::clone(&book)).await?;
+        Ok(Self { server, book })
+    }
+
+    /// Where it answers.
+    pub fn url(&self) -> String {
+        url(self.server.address.port())
+    }
+
+    /// What becomes of the next requests whose method and path have these words in them, one after
+    /// the other. Those after them are answered properly.
+    pub fn plan(&self, requests: &str, troubles: impl IntoIterator<Item = Trouble>) {
+        let troubles = troubles.into_iter().map(|it| (requests.to_owned(), it));
+        lock(&self.book.troubles).extend(troubles);
+    }
+
+    /// From now on every request is answered properly.
+    pub fn recover(&self) {
+        lock(&self.book.troubles).clear();
+    }
+
+    /// Every request that came, in order.
+    pub fn received(&self) -> Vec<Received> {
+        lock(&self.book.received).clone()
+    }
+
+    /// What people see on pull requests now, by `owner/name#number`: comments, reviews and checks.
+    pub fn seen(&self) -> Value {
+        lock(&self.book.world).seen()
+    }
+
+    /// A pull request with this commit, and files as GitHub lists them; none: those of the example.
+    pub fn open_pull(&self, repository: &str, number: u64, head_sha: &str, files: Option<Value>) {
+        lock(&self.book.world).open(repository, number, head_sha, files);
+    }
+
+    /// Somebody else writes on a pull request.
+    pub fn comment(&self, repository: &str, number: u64, author: &str, body: &str) {
+        lock(&self.book.world).comment_by(repository, number, author, body);
+    }
+
+    /// Somebody may read repositories, and not write to them, as all others may.
+    pub fn only_reads(&self, login: &str) {
+        lock(&self.book.world).readers.push(login.to_owned());
+    }
+
+    /// From now on a check run that has ended is not opened again. GitHub's description says
+    /// otherwise, but it has been seen to do so.
+    pub fn reopen_no_checks(&self) {
+        lock(&self.book.world).reopens_no_checks = true;
+    }
+
+    /// From now on a check run that has ended is not opened again, nor gets another conclusion.
+    pub fn keep_ended_checks(&self) {
+        lock(&self.book.world).keeps_ended_checks = true;
+    }
+
+    /// From now on a check run is only found by its id, as one may be that was just made.
+    pub fn let_lists_lag(&self) {
+        lock(&self.book.world).lists_lag = true;
+    }
+
+    /// From now on the tokens of installations end after so many minutes.
+    pub fn end_tokens_after(&self, minutes: i64) {
+        lock(&self.book.world).life_of_tokens = Some(time::Duration::minutes(minutes));
+    }
+
+    /// An event that devart has not heard about; gives the number of the attempt.
+    pub fn fail_to_deliver(&self, guid: &str) -> u64 {
+        lock(&self.book.world).delivered(guid, "Service Unavailable", 503)
+    }
+
+    /// The attempts after which it was asked to deliver again.
+    pub fn asked_again(&self) -> Vec<u64> {
+        lock(&self.book.world).asked_again.clone()
+    }
+}
+
+impl AnswersHttp for Book {
+    async fn answer(&self, request: Request<Incoming>) -> Answer {
+        let (head, body) = request.into_parts();
+        let body = read_body(body, LONGEST_REQUEST).await?;
+        // Where GitHub Enterprise Server has its API.
+        let path = head.uri.path().trim_start_matches("/api/v3");
+        let asked = Asked {
+            method: head.method.to_string(),
+            path: path.to_owned(),
+            query: head.uri.query().unwrap_or_default().to_owned(),
+            body: serde_json::from_slice(&body).unwrap_or_default(),
+        };
+        if asked.path.starts_with("/_") {
+            return Ok(self.answer_people(&asked, &head.headers));
+        }
+        let authorization = text(&head.headers, AUTHORIZATION.as_str());
+        let trouble = self.trouble(&format!("{} {}", asked.method, asked.path));
+        let reply = match &trouble {
+            Some(trouble) if !trouble.is_done() => None,
+            _ => Some(self.do_it(&asked, &authorization)),
+        };
+        let received = Received {
+            at: Instant::now(),
+            what: format!("{} {}?{}", asked.method, head.uri.path(), asked.query),
+            authorization,
+            body: asked.body,
+            status: reply.as_ref().map(|it| it.status),
+        };
+        remember(&mut lock(&self.received), received);
+        match (trouble, reply) {
+            (Some(trouble), reply) => trouble.answer(reply).await,
+            (None, Some(reply)) => Ok(response(reply)),
+            (None, None) => Err(io::Error::other("it has no answer")),
+        }
+    }
+}
+
+impl Book {
+    fn do_it(&self, asked: &Asked, authorization: &str) -> Reply {
+        if !authorization.starts_with("Bearer ") {
+            return Reply::refusal(401, "Requires authentication");
+        }
+        let mut world = lock(&self.world);
+        let reply = world.answer(asked);
+        if let Some(news) = world.news.take().filter(|_| self.tells) {
+            say!("{news}\n");
+        }
+        reply
+    }
+
+    fn answer_people(&self, asked: &Asked, headers: &HeaderMap) -> Response<Full<Bytes>> {
+        let mut world = lock(&self.world);
+        response(match asked.path.as_str() {
+            "/_seen" => Reply::new(200, world.seen()),
+            "/_deliveries" => world.hear(&asked.body, &text(headers, "x-github-delivery")),
+            _ => Reply::refusal(404, "Not Found"),
+        })
+    }
+
+    fn trouble(&self, request: &str) -> Option<Trouble> {
+        let mut troubles = lock(&self.troubles);
+        let planned = troubles
+            .iter()
+            .position(|(words, _)| request.contains(words));
+        planned.map(|at| troubles.remove(at).1)
+    }
+}
+
+impl Trouble {
+    /// Whether the request is carried out.
+    fn is_done(&self) -> bool {
+        matches!(self, Self::Slow(_) | Self::HungUp | Self::Unanswered)
+    }
+
+    async fn answer(self, reply: Option<Reply>) -> Answer {
+        Ok(response(match (self, reply) {
+            (
+                Self::Limited {
+                    status,
+                    retry_after,
+                },
+                _,
+            ) => {
+                let words = "You have exceeded a secondary rate limit. Please wait a few minutes.";
+                let reply = Reply::refusal(status, words);
+                reply.with("retry-after", retry_after)
+            }
+            (Self::Spent { seconds }, _) => {
+                let reply = Reply::refusal(403, "API rate limit exceeded for installation ID 1.");
+                let reset = now() + seconds;
+                let reply = reply.with("x-ratelimit-remaining", 0);
+                reply.with("x-ratelimit-reset", reset)
+            }
+            (Self::Answer { status, message }, _) => Reply::refusal(status, &message),
+            (Self::Moved { to }, _) => Reply::refusal(307, "Moved").with("location", to),
+            (Self::Slow(time), Some(reply)) => {
+                tokio::time::sleep(time).await;
+                reply
+            }
+            (Self::Unanswered, _) => std::future::pending().await,
+            _ => return Err(io::Error::other("told to hang up")),
+        }))
+    }
+}
+
+fn response(reply: Reply) -> Response<Full<Bytes>> {
+    let mut response = Response::new(Full::from(reply.body.to_string()));
+    *response.status_mut() = hyper::StatusCode::from_u16(reply.status).unwrap_or_default();
+    let json = HeaderValue::from_static("application/json; charset=utf-8");
+    response.headers_mut().insert(CONTENT_TYPE, json);
+    for (name, value) in reply.headers {
+        if let Ok(value) = value.parse() {
+            response.headers_mut().insert(name, value);
+        }
+    }
+    response
+}
+
+fn text(headers: &HeaderMap, name: &str) -> String {
+    let value = headers.get(name).and_then(|it| it.to_str().ok());
+    value.unwrap_or_default().to_owned()
+}
+
+fn now() -> u64 {
+    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH);
+    since_1970.map_or(0, |it| it.as_secs())
+}

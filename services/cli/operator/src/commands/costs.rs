@@ -1,0 +1,253 @@
+//! `devart costs`: what work costs, what it will, and why a task is flagged.
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use devart_common::{database, output};
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+use uuid::Uuid;
+
+use crate::{columns, names};
+
+/// What to tell of.
+#[derive(Debug, Args)]
+pub struct Costs {
+    /// One task: what it has cost, and why it is flagged
+    task: Option<Uuid>,
+    /// How many days to look back
+    #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(i32).range(1..=3660))]
+    days: i32,
+    /// Say why the task's cost is as it should be, so that it is flagged no more
+    #[arg(long, value_name = "WHY", requires = "task", value_parser = reason)]
+    unflag: Option<String>,
+}
+
+fn reason(text: &str) -> Result<String, String> {
+    names::line(text, 1000)
+}
+
+/// A part of the overview: its heading, the names of its columns, and their query.
+struct Table {
+    about: &'static str,
+    columns: &'static [&'static str],
+    rows: &'static str,
+}
+
+const TABLES: [Table; 4] = [
+    Table {
+        about: "Spent, day by day (UTC)",
+        columns: &["day", "USD", "calls"],
+        rows: "
+            select array[day::text, round(spent_usd, 2)::text, calls::text]
+            from devart.usage_by('{day}', (now() at time zone 'UTC')::date - $1 + 1)
+            order by day desc",
+    },
+    Table {
+        about: "Tasks, by kind",
+        columns: &[
+            "kind",
+            "tasks",
+            "USD",
+            "average",
+            "95 of 100",
+            "failed",
+            "wasted",
+        ],
+        rows: "
+            select array[
+                kind, tasks::text, round(total_usd, 2)::text, round(average_usd, 4)::text,
+                round(p95_usd, 4)::text, failed_percent || ' %', round(wasted_usd, 2)::text]
+            from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1) limit 50",
+    },
+    Table {
+        about: "Services, and what they will have spent when their window ends",
+        columns: &[
+            "service",
+            "spent",
+            "limit",
+            "expected",
+            "give or take",
+            "window ends",
+        ],
+        rows: "
+            select array[
+                service, round(spent_usd, 2)::text, coalesce(round(budget_usd, 2)::text, '-'),
+                coalesce(round(expected_usd, 2)::text, '-'),
+                coalesce(round(give_or_take_usd, 2)::text, '?'),
+                coalesce(to_char(window_end at time zone 'UTC', 'YYYY-MM-DD HH24:MI'), 'never')]
+            from devart.spending_forecast
+            where $1 > 0 and (spent_usd > 0 or expected_usd > 0)
+            order by coalesce(expected_usd, spent_usd) desc limit 50",
+    },
+    Table {
+        about: "Flagged, as they cost far more than others of their kind (devart costs TASK)",
+        columns: &["task", "kind", "USD", "usually"],
+        rows: "
+            select array[
+                task_id::text, kind, round(cost_usd, 4)::text, round(usual_usd, 4)::text]
+            from devart.task_flags
+            where ended_at is null and flagged_at > now() - $1 * interval '1 day'
+            order by flagged_at desc limit 20",
+    },
+];
+
+const OF_TASK: &str = "
+    select coalesce(t.title::text, ''), c.kind, c.own_usd::text, c.children_usd::text,
+           c.wasted_usd::text, c.attempts
+    from devart.task_costs($1) c left join devart.tasks t on t.id = $1";
+const FLAG: &str = "
+    select format(
+        case method
+            when 'mean' then '%s USD is more than %s: the mean of %s tasks, %s, plus %s standard '
+                || 'deviations of %s'
+            else '%s USD is more than %s: the median of %s tasks, %s, plus %s deviations of %s'
+        end,
+        round(cost_usd, 4), round(most_usd, 4), tasks, round(usual_usd, 4), deviations,
+        round(spread_usd, 4)),
+        ended_at is null, reason
+    from devart.task_flags where task_id = $1";
+
+/// An attempt as `devart.task_costs` tells it.
+#[derive(serde::Deserialize)]
+struct Attempt {
+    attempt: Option<i32>,
+    spent_usd: serde_json::Number,
+    outcome: Option<String>,
+    wasted_usd: serde_json::Number,
+}
+
+/// Tells of one task, or of everything.
+///
+/// # Errors
+/// When there is no such task, it is not flagged and should be unflagged, or the database does not
+/// answer.
+pub async fn run(it: &Costs) -> Result<()> {
+    let mut connection = super::connect().await?;
+    match (it.task, &it.unflag) {
+        (Some(task_id), Some(reason)) => unflag(&mut connection, task_id, reason).await?,
+        (Some(task_id), None) => tell_of(&mut connection, task_id).await?,
+        (None, _) => overview(&mut connection, it.days).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
+    let mut is_empty = true;
+    for table in &TABLES {
+        let rows: Vec<Vec<String>> = sqlx::query_scalar(table.rows)
+            .bind(days)
+            .fetch_all(&mut *connection)
+            .await
+            .map_err(database::explain)
+            .context("asking for costs")?;
+        if !rows.is_empty() {
+            is_empty = false;
+            table.print(rows);
+        }
+    }
+    if is_empty {
+        say!("Nothing was spent in the last {days} days.");
+    }
+    Ok(())
+}
+
+impl Table {
+    fn print(&self, rows: Vec<Vec<String>>) {
+        let names = self.columns.iter().map(|name| (*name).to_owned());
+        let mut cells = vec![names.collect::<Vec<_>>()];
+        cells.extend(
+            rows.iter()
+                .map(|row| row.iter().map(|cell| output::one_line(cell)).collect()),
+        );
+        say!("{}", self.about);
+        columns::aligned(&cells)
+            .iter()
+            .for_each(|line| say!("  {line}"));
+        say!("");
+    }
+}
+
+async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
+    type Row = (String, String, String, String, String, Json<Vec<Attempt>>);
+    let row: Option<Row> = sqlx::query_as(OF_TASK)
+        .bind(task_id)
+        .fetch_optional(&mut *connection)
+        .await
+        .map_err(database::explain)
+        .context("asking what the task has cost")?;
+    let (title, kind, own, children, wasted, Json(attempts)) =
+        row.with_context(|| format!("there is no task {task_id}"))?;
+    say!("{title:?} ({kind:?}) has cost {own} USD, and what is below it {children}");
+    for attempt in attempts {
+        say!("  {}", attempt.line());
+    }
+    say!("  for nothing, by failed and rescued attempts: {wasted}");
+    let flag: Option<(String, bool, Option<String>)> = sqlx::query_as(FLAG)
+        .bind(task_id)
+        .fetch_optional(connection)
+        .await
+        .context("asking why the task is flagged")?;
+    match flag {
+        Some((why, true, _)) => say!("It is flagged: {why}"),
+        Some((why, false, Some(reason))) => say!("It was flagged: {why}\nuntil: {reason:?}"),
+        _ => say!("It is not flagged"),
+    }
+    Ok(())
+}
+
+impl Attempt {
+    fn line(&self) -> String {
+        let which = match self.attempt {
+            Some(number) => format!("attempt {number}"),
+            None => "outside of any attempt".to_owned(),
+        };
+        let outcome = self.outcome.as_deref().unwrap_or("lasts");
+        let wasted = match self.wasted_usd.as_f64() {
+            Some(0.0) => String::new(),
+            _ => format!(", {} of it for nothing", self.wasted_usd),
+        };
+        format!("{which}: {} ({outcome}{wasted})", self.spent_usd)
+    }
+}
+
+async fn unflag(connection: &mut PgConnection, task_id: Uuid, reason: &str) -> Result<()> {
+    let unflagged = sqlx::query("select devart.unflag_task($1, $2)")
+        .bind(task_id)
+        .bind(reason)
+        .execute(connection)
+        .await;
+    if let Err(error) = &unflagged {
+        let refusal = error.as_database_error();
+        ensure!(
+            refusal.and_then(|it| it.code()).as_deref() != Some("55000"),
+            "the task {task_id} is not flagged"
+        );
+    }
+    unflagged.map_err(database::explain)?;
+    say!("The task {task_id} is flagged no more.");
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_attempt_says_what_it_cost_and_what_of_that_was_for_nothing() {
+        let line = |attempt| {
+            let attempt: Attempt = serde_json::from_value(attempt).expect("an attempt");
+            attempt.line()
+        };
+        let failed = json!({
+            "attempt": 1, "spent_usd": 1.25, "outcome": "failed", "wasted_usd": 1.0,
+        });
+        assert_eq!(
+            line(failed),
+            "attempt 1: 1.25 (failed, 1.0 of it for nothing)"
+        );
+        let lasting = json!({"attempt": null, "spent_usd": 2, "outcome": null, "wasted_usd": 0});
+        assert_eq!(line(lasting), "outside of any attempt: 2 (lasts)");
+    }
+}

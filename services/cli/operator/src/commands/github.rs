@@ -1,0 +1,302 @@
+//! `devart github`: what becomes of pull requests, what GitHub has delivered, and an App to make
+//! there.
+
+mod app;
+
+use anyhow::{Context, Result};
+use clap::{Args, Subcommand};
+use devart_common::output;
+use sqlx::{Connection, PgConnection};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+use uuid::Uuid;
+
+use super::workflow::refusal;
+use crate::names;
+
+/// What can be done about GitHub.
+#[derive(Debug, Subcommand)]
+pub enum Github {
+    /// What pull requests, and other events of repositories, become; without a command, all rules
+    Rules {
+        #[command(subcommand)]
+        command: Option<Rules>,
+    },
+    /// Show what GitHub has delivered, the latest first, and what became of it
+    Deliveries {
+        /// How many at most
+        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(i32).range(1..=1000))]
+        limit: i32,
+    },
+    /// Ask GitHub to deliver once more
+    Redeliver {
+        /// As `deliveries` and GitHub show it
+        #[arg(value_parser = names::name)]
+        delivery_id: String,
+    },
+    /// Print the address at which GitHub has a new App filled in, and what to do there
+    AppManifest(app::AppManifest),
+}
+
+/// What can be done with rules.
+#[derive(Debug, Subcommand)]
+pub enum Rules {
+    /// Set a rule, in place of the one for the same repositories and event
+    Set(SetRule),
+    /// Remove a rule
+    Remove {
+        /// As `rules` shows it
+        #[arg(value_parser = names::name)]
+        repository: String,
+        /// As `rules` shows it
+        #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
+        event: String,
+    },
+}
+
+/// What rules are about unless they say otherwise.
+const PULL_REQUEST: &str = "pull_request";
+
+/// A rule.
+#[derive(Debug, Args)]
+pub struct SetRule {
+    /// owner/name, owner/* or *; the most exact one counts
+    #[arg(value_parser = names::name)]
+    repository: String,
+    /// Of what: another event as GitHub calls it, like push or issues.opened
+    #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
+    event: String,
+    /// Start this workflow
+    #[arg(
+        long,
+        value_parser = names::name,
+        required_unless_present = "capabilities",
+        conflicts_with = "capabilities"
+    )]
+    workflow: Option<String>,
+    /// Make a task for an agent that can do this; may be given several times
+    #[arg(long = "capability", value_parser = names::name)]
+    capabilities: Vec<String>,
+    /// Of that task, or of the steps of the workflow that have none of their own
+    #[arg(long, default_value = "critical", value_parser = ["critical", "high", "medium", "low"])]
+    priority: String,
+    /// Trust who can push there: no approval before an agent acts outside for them
+    #[arg(long)]
+    trusted: bool,
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+pub async fn run(command: Github) -> Result<()> {
+    if let Github::AppManifest(it) = &command {
+        return app::show(it);
+    }
+    let mut connection = super::connect().await?;
+    let db = &mut connection;
+    match command {
+        Github::Rules { command: None } => list_rules(db).await?,
+        Github::Rules {
+            command: Some(Rules::Set(it)),
+        } => set_rule(db, &it).await?,
+        Github::Rules {
+            command: Some(Rules::Remove { repository, event }),
+        } => remove_rule(db, &repository, &event).await?,
+        Github::Deliveries { limit } => deliveries(db, limit).await?,
+        Github::Redeliver { delivery_id } => redeliver(db, &delivery_id).await?,
+        Github::AppManifest(_) => unreachable!("it needs no database"),
+    }
+    connection.close().await.context("closing the connection")
+}
+
+#[derive(sqlx::FromRow)]
+struct Rule {
+    repository: String,
+    event: String,
+    workflow: Option<String>,
+    required_capabilities: Option<Vec<String>>,
+    priority: String,
+    trust: String,
+}
+
+impl Rule {
+    fn line(&self) -> String {
+        let capabilities = self.required_capabilities.as_deref().unwrap_or_default();
+        let what = match &self.workflow {
+            Some(workflow) => format!("{} run of {workflow}", self.priority),
+            None => format!("{} task for {}", self.priority, capabilities.join(", ")),
+        };
+        let line = format!(
+            "{}  {}  {what}  {}",
+            self.repository, self.event, self.trust
+        );
+        output::one_line(&line)
+    }
+}
+
+async fn list_rules(db: &mut PgConnection) -> Result<()> {
+    let rules: Vec<Rule> = sqlx::query_as(
+        "select repository, event, workflow, required_capabilities, priority::text, trust::text
+         from devart.github_rules order by lower(repository), event",
+    )
+    .fetch_all(db)
+    .await?;
+    if rules.is_empty() {
+        say!("There are no rules: each pull request becomes a task for an agent with code-review.");
+    }
+    rules.iter().for_each(|rule| say!("{}", rule.line()));
+    Ok(())
+}
+
+async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
+    let capabilities = it.workflow.is_none().then_some(&it.capabilities);
+    let rule: Rule = sqlx::query_as(
+        "select repository, event, workflow, required_capabilities, priority::text, trust::text
+         from devart.set_github_rule(
+            repository => $1, event => $2, workflow => $3, required_capabilities => $4,
+            priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust)",
+    )
+    .bind(&it.repository)
+    .bind(&it.event)
+    .bind(&it.workflow)
+    .bind(capabilities)
+    .bind(it.priority.to_uppercase())
+    .bind(if it.trusted { "internal" } else { "external" })
+    .fetch_one(db)
+    .await
+    .map_err(refusal)?;
+    say!("{}", rule.line());
+    Ok(())
+}
+
+async fn remove_rule(db: &mut PgConnection, repository: &str, event: &str) -> Result<()> {
+    let id: Option<Uuid> = sqlx::query_scalar(
+        "select id from devart.github_rules where lower(repository) = lower($1) and event = $2",
+    )
+    .bind(repository)
+    .bind(event)
+    .fetch_optional(&mut *db)
+    .await?;
+    let id = id.with_context(|| format!("there is no rule for {event} of {repository}"))?;
+    sqlx::query("select devart.delete_github_rule($1)")
+        .bind(id)
+        .execute(db)
+        .await
+        .map_err(refusal)?;
+    say!("There is no rule for {event} of {repository} any more.");
+    Ok(())
+}
+
+#[derive(sqlx::FromRow)]
+struct Delivery {
+    delivery_id: String,
+    event: String,
+    action: Option<String>,
+    repository: Option<String>,
+    pull_number: Option<i32>,
+    status: String,
+    reason: Option<String>,
+    task_id: Option<Uuid>,
+    received_at: OffsetDateTime,
+}
+
+impl Delivery {
+    /// When, its id, what happened where, and what became of it.
+    fn line(&self) -> String {
+        let at = self.received_at.replace_nanosecond(0).ok();
+        let at = at.and_then(|at| at.format(&Rfc3339).ok());
+        let action = self.action.as_ref().map(|action| format!(" {action}"));
+        let number = self.pull_number.map(|number| format!("#{number}"));
+        let task = self.task_id.map(|id| format!(": task {id}"));
+        let reason = self.reason.as_ref().map(|reason| format!(": {reason}"));
+        let line = format!(
+            "{}  {}  {}{}  {}{}  {}{}{}",
+            at.unwrap_or_default(),
+            self.delivery_id,
+            self.event,
+            action.unwrap_or_default(),
+            self.repository.as_deref().unwrap_or("-"),
+            number.unwrap_or_default(),
+            self.status,
+            task.unwrap_or_default(),
+            reason.unwrap_or_default(),
+        );
+        output::one_line(&line)
+    }
+}
+
+async fn deliveries(db: &mut PgConnection, limit: i32) -> Result<()> {
+    let deliveries: Vec<Delivery> =
+        sqlx::query_as("select * from devart.webhook_deliveries(max_rows => $1)")
+            .bind(limit)
+            .fetch_all(db)
+            .await?;
+    if deliveries.is_empty() {
+        say!("GitHub has delivered nothing yet. What it tried, the page of the App there shows.");
+    }
+    deliveries.iter().for_each(|it| say!("{}", it.line()));
+    Ok(())
+}
+
+async fn redeliver(db: &mut PgConnection, delivery_id: &str) -> Result<()> {
+    sqlx::query("select devart.redeliver_github($1)")
+        .bind(delivery_id)
+        .execute(db)
+        .await
+        .map_err(refusal)?;
+    say!("GitHub is asked to deliver {delivery_id} once more.");
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use time::Duration;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Program {
+        #[command(subcommand)]
+        _command: Github,
+    }
+
+    fn is_accepted(line: &str) -> bool {
+        Program::try_parse_from(line.split(' ')).is_ok()
+    }
+
+    #[test]
+    fn a_rule_starts_a_workflow_or_makes_a_task() {
+        assert!(is_accepted("github rules"));
+        assert!(is_accepted("github rules set acme/* --workflow reviews"));
+        assert!(is_accepted(
+            "github rules set acme/* --event push --workflow a"
+        ));
+        let task = "github rules set * --capability rust --capability sql --priority low";
+        assert!(is_accepted(task));
+        assert!(!is_accepted("github rules set acme/*"));
+        assert!(!is_accepted(&format!("{task} --workflow reviews")));
+        assert!(!is_accepted("github rules remove"));
+        assert!(!is_accepted("github redeliver"));
+    }
+
+    #[test]
+    fn a_delivery_is_one_line_whatever_is_in_it() {
+        let mut delivery = Delivery {
+            delivery_id: "72d3162e".to_owned(),
+            event: "pull_request".to_owned(),
+            action: Some("opened".to_owned()),
+            repository: Some("acme/app".to_owned()),
+            pull_number: Some(7),
+            status: "accepted".to_owned(),
+            reason: None,
+            task_id: Some(Uuid::nil()),
+            received_at: OffsetDateTime::UNIX_EPOCH + Duration::milliseconds(500),
+        };
+        let task = Uuid::nil();
+        let begin = "1970-01-01T00:00:00Z  72d3162e  pull_request opened  acme/app#7";
+        assert_eq!(delivery.line(), format!("{begin}  accepted: task {task}"));
+        delivery.status = "ignored".to_owned();
+        delivery.task_id = None;
+        delivery.reason = Some("a\nb".to_owned());
+        assert_eq!(delivery.line(), format!("{begin}  ignored: a b"));
+    }
+}

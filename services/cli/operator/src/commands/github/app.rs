@@ -1,0 +1,185 @@
+//! A new App at GitHub: its manifest, and the address at which GitHub has it filled in.
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use devart_common::output;
+use serde_json::{Value, json};
+use url::{Host, Url};
+
+use crate::commands::user::setting;
+
+/// What the bridge needs: events, and the least permissions.
+const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
+
+/// Where the App is to be.
+#[derive(Debug, Args)]
+pub struct AppManifest {
+    /// Where GitHub reaches the API, as https://devart.example.org; API_PUBLIC_URL when left out
+    #[arg(long)]
+    url: Option<Url>,
+    /// The organization that is to own it; you when left out
+    #[arg(long, value_parser = organization)]
+    organization: Option<String>,
+    /// Print the manifest itself, as GitHub's "Register a GitHub App from a manifest" wants it
+    #[arg(long)]
+    json: bool,
+}
+
+/// Tells how to make the App.
+pub fn show(it: &AppManifest) -> Result<()> {
+    let manifest = manifest(&public_address(it.url.as_ref())?)?;
+    if it.json {
+        say!("{}", output::json(&manifest));
+        return Ok(());
+    }
+    let pages = pages(setting("GITHUB_API_URL").as_deref());
+    let form = form(&manifest, &pages, it.organization.as_deref())?;
+    let secrets = setting("GITHUB_WEBHOOK_SECRET");
+    let secret = secrets.as_deref().and_then(|them| them.split(',').next());
+    say!("1. Open this address, where GitHub has the App filled in:\n\n   {form}\n");
+    match secret {
+        Some(secret) => {
+            say!("2. Paste this as its webhook secret, and create it:\n\n   {secret}\n")
+        }
+        None => say!(
+            "2. Choose a webhook secret, create it, and give the API the same secret as\n   \
+             GITHUB_WEBHOOK_SECRET.\n"
+        ),
+    }
+    say!(
+        "3. On the page that follows, generate a private key, and add two lines to .env:\n\n   \
+         GITHUB_APP_ID=<the App ID on that page>\n   \
+         GITHUB_APP_PRIVATE_KEY=<what this prints: base64 < KEY.pem | tr -d '\\n'>\n"
+    );
+    say!("4. devart up, and \"Install App\" on the same page, for the repositories to review.");
+    Ok(())
+}
+
+/// The address that GitHub delivers to, without a slash at its end.
+fn public_address(given: Option<&Url>) -> Result<String> {
+    let chosen = || {
+        let address = setting("API_PUBLIC_URL");
+        address.context("where does GitHub reach the API? --url https://devart.example.org")
+    };
+    let url = match given {
+        Some(url) => url.clone(),
+        None => Url::parse(&chosen()?).context("API_PUBLIC_URL is no address")?,
+    };
+    let is_reached = match url.host() {
+        Some(Host::Domain(name)) => name != "localhost",
+        Some(Host::Ipv4(ip)) => !ip.is_loopback(),
+        Some(Host::Ipv6(ip)) => !ip.is_loopback(),
+        None => false,
+    };
+    ensure!(
+        is_reached,
+        "GitHub does not reach {url}: give --url with an address that the world can call"
+    );
+    Ok(url.as_str().trim_end_matches('/').to_owned())
+}
+
+/// The manifest of the App that delivers to the API at this address.
+fn manifest(address: &str) -> Result<Value> {
+    let mut manifest: Value = serde_json::from_str(MANIFEST).context("the App's manifest")?;
+    let hook = format!("{address}/api/webhooks/github");
+    manifest["url"] = json!(address);
+    manifest["hook_attributes"] = json!({"url": hook, "active": true});
+    Ok(manifest)
+}
+
+/// Where people look at what an API of GitHub tells: that of an Enterprise Server is below its
+/// pages.
+fn pages(api: Option<&str>) -> String {
+    let server = api.and_then(|api| api.trim_end_matches('/').strip_suffix("/api/v3"));
+    server.unwrap_or("https://github.com").to_owned()
+}
+
+/// The form for a new App with all that the manifest says.
+fn form(manifest: &Value, pages: &str, organization: Option<&str>) -> Result<Url> {
+    let mut form = match organization {
+        Some(name) => Url::parse(&format!("{pages}/organizations/{name}/settings/apps/new")),
+        None => Url::parse(&format!("{pages}/settings/apps/new")),
+    }
+    .context("GITHUB_API_URL is no address")?;
+    let text = |name: &str| manifest[name].as_str().unwrap_or_default().to_owned();
+    let hook = manifest["hook_attributes"]["url"].as_str();
+    let mut query = form.query_pairs_mut();
+    for name in ["name", "description", "url"] {
+        query.append_pair(name, &text(name));
+    }
+    query.append_pair("public", &manifest["public"].to_string());
+    query.append_pair("webhook_active", "true");
+    query.append_pair("webhook_url", hook.unwrap_or_default());
+    let permissions = manifest["default_permissions"].as_object();
+    for (name, access) in permissions.into_iter().flatten() {
+        query.append_pair(name, access.as_str().unwrap_or_default());
+    }
+    let events = manifest["default_events"].as_array();
+    for event in events.into_iter().flatten() {
+        query.append_pair("events[]", event.as_str().unwrap_or_default());
+    }
+    drop(query);
+    Ok(form)
+}
+
+/// As GitHub names organizations.
+fn organization(text: &str) -> Result<String, String> {
+    let is_name = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
+    match !text.is_empty() && text.chars().all(is_name) {
+        true => Ok(text.to_owned()),
+        false => Err("it must be the name in the organization's address".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn github_has_the_app_filled_in() {
+        let manifest = manifest("https://devart.example.org").expect("a manifest");
+        let form = form(&manifest, "https://github.com", Some("acme")).expect("an address");
+        assert!(
+            form.as_str()
+                .starts_with("https://github.com/organizations/acme/settings/apps/new?name=")
+        );
+        let pairs: Vec<(String, String)> = form.query_pairs().into_owned().collect();
+        for (name, value) in [
+            (
+                "webhook_url",
+                "https://devart.example.org/api/webhooks/github",
+            ),
+            ("pull_requests", "write"),
+            ("checks", "write"),
+            ("events[]", "pull_request"),
+        ] {
+            let pair = (name.to_owned(), value.to_owned());
+            assert!(pairs.contains(&pair), "{name}: {pairs:?}");
+        }
+    }
+
+    #[test]
+    fn an_address_of_this_machine_is_no_address_for_github() {
+        let address = |url: &str| public_address(Some(&Url::parse(url).expect("an address")));
+        for url in [
+            "http://127.0.0.1:8080",
+            "http://localhost",
+            "http://[::1]:8080/",
+        ] {
+            let refused = address(url).expect_err("it is refused");
+            assert!(refused.to_string().contains("--url"), "{refused}");
+        }
+        assert_eq!(
+            address("https://devart.example.org/").ok().as_deref(),
+            Some("https://devart.example.org")
+        );
+    }
+
+    #[test]
+    fn an_enterprise_server_has_pages_of_its_own() {
+        assert_eq!(pages(None), "https://github.com");
+        assert_eq!(pages(Some("https://api.github.com/")), "https://github.com");
+        let server = pages(Some("https://git.example.org/api/v3"));
+        assert_eq!(server, "https://git.example.org");
+    }
+}

@@ -1,0 +1,402 @@
+//! `devart marketplace`: workflows and agents that people here publish and install.
+
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use anyhow::{Context, Error, Result, anyhow, ensure};
+use clap::{Args, Subcommand};
+use devart_common::{database, output};
+use devart_core::marketplace::AGENT_SCHEMA;
+use devart_core::status::ItemStatus;
+use rust_decimal::Decimal;
+use serde::Deserialize;
+use serde_json::Value;
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+
+use super::workflow::{explain, open, variables};
+
+/// What can be done with the marketplace.
+#[derive(Debug, Subcommand)]
+pub enum Marketplace {
+    /// Publish the workflow or the agent of a file
+    Publish(Publish),
+    /// Show what there is, with what was observed of it here
+    Search(Search),
+    /// Show a version and its manifest
+    Show(Named),
+    /// Make a workflow one of here, or register an agent
+    Install(Install),
+    /// Let nobody install a version any more; what was installed goes on
+    Yank(Judge),
+    /// Tell people that something else is better
+    Deprecate(Judge),
+    /// Take back that a version was yanked or deprecated
+    Restore(Judge),
+    /// Print an agent as the protocol A2A describes one
+    Card(Card),
+    /// Print the JSON Schema of an agent's file, for editors
+    Schema,
+}
+
+/// A version, or the one that is installed when none is asked for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Item {
+    name: String,
+    version: Option<String>,
+}
+
+impl FromStr for Item {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (name, version) = match text.split_once('@') {
+            Some((name, version)) => (name, Some(version.to_owned())),
+            None => (text, None),
+        };
+        match name.split('/').count() {
+            2 => Ok(Self {
+                name: name.to_owned(),
+                version,
+            }),
+            _ => Err("it is written OWNER/NAME, or OWNER/NAME@VERSION".to_owned()),
+        }
+    }
+}
+
+/// A new version.
+#[derive(Debug, Args)]
+pub struct Publish {
+    /// A workflow as `devart workflow` takes it, or an agent; in YAML or JSON
+    file: PathBuf,
+    #[arg(value_name = "OWNER/NAME@VERSION")]
+    item: Item,
+    /// What it is for; of a workflow its own when left out
+    #[arg(long)]
+    description: Option<String>,
+    /// A word to find it by; may be given several times
+    #[arg(long = "tag")]
+    tags: Vec<String>,
+    /// Where people read more
+    #[arg(long)]
+    repository_url: Option<String>,
+}
+
+/// What to look for.
+#[derive(Debug, Args)]
+pub struct Search {
+    /// Words that are all in name, description or tags
+    words: Vec<String>,
+    #[arg(long)]
+    tag: Option<String>,
+    /// Only these
+    #[arg(long = "type", value_parser = ["agent", "workflow"])]
+    kind: Option<String>,
+    /// What was used most comes first
+    #[arg(long)]
+    by_use: bool,
+}
+
+/// An item by its name.
+#[derive(Debug, Args)]
+pub struct Named {
+    #[arg(value_name = "OWNER/NAME[@VERSION]")]
+    item: Item,
+}
+
+/// What to install.
+#[derive(Debug, Args)]
+pub struct Install {
+    #[arg(value_name = "OWNER/NAME[@VERSION]")]
+    item: Item,
+    /// What an agent is called here
+    #[arg(long = "as", value_name = "NAME")]
+    agent_name: Option<String>,
+    /// What an agent is configured with, as NAME=VALUE; may be given several times
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    configuration: Vec<String>,
+}
+
+/// A version, and what people should know.
+#[derive(Debug, Args)]
+pub struct Judge {
+    #[arg(value_name = "OWNER/NAME@VERSION")]
+    item: Item,
+    #[arg(long)]
+    reason: Option<String>,
+}
+
+/// An agent, and where it is.
+#[derive(Debug, Args)]
+pub struct Card {
+    #[arg(value_name = "OWNER/NAME[@VERSION]")]
+    item: Item,
+    /// Where it answers the protocol
+    #[arg(long)]
+    url: String,
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+pub async fn run(command: Marketplace) -> Result<()> {
+    if let Marketplace::Schema = command {
+        output::print(AGENT_SCHEMA);
+        return Ok(());
+    }
+    let mut connection = super::connect().await?;
+    let db = &mut connection;
+    match command {
+        Marketplace::Publish(it) => publish(db, &it).await?,
+        Marketplace::Search(it) => search(db, &it).await?,
+        Marketplace::Show(it) => show(db, &it.item).await?,
+        Marketplace::Install(it) => install(db, &it).await?,
+        Marketplace::Yank(it) => judge(db, &it, ItemStatus::Yanked).await?,
+        Marketplace::Deprecate(it) => judge(db, &it, ItemStatus::Deprecated).await?,
+        Marketplace::Restore(it) => judge(db, &it, ItemStatus::Active).await?,
+        Marketplace::Card(it) => card(db, &it).await?,
+        Marketplace::Schema => {}
+    }
+    connection.close().await.context("closing the connection")
+}
+
+/// devart's own words are for people.
+fn refusal(error: sqlx::Error) -> Error {
+    match error.as_database_error() {
+        Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {
+            anyhow!("{}", it.message())
+        }
+        _ => database::explain(error),
+    }
+}
+
+fn version_of(item: &Item) -> Result<&str> {
+    let version = item.version.as_deref();
+    version.with_context(|| format!("which version? It is written {}@1.0.0", item.name))
+}
+
+async fn publish(db: &mut PgConnection, it: &Publish) -> Result<()> {
+    let version = version_of(&it.item)?;
+    let document = open(&it.file)?;
+    let is_workflow = document.value.get("templates").is_some();
+    let status: String = sqlx::query_scalar(
+        "select status::text from devart.publish_item(
+            $1, $2, $3::text::devart.item_type, $4, $5, $6, $7)",
+    )
+    .bind(&it.item.name)
+    .bind(version)
+    .bind(if is_workflow { "WORKFLOW" } else { "AGENT" })
+    .bind(Json(&document.value))
+    .bind(&it.description)
+    .bind(&it.tags)
+    .bind(&it.repository_url)
+    .fetch_one(db)
+    .await
+    .map_err(|error| match error.as_database_error() {
+        Some(told) if told.code().as_deref() == Some("22023") => {
+            explain(error, &it.file, &document)
+        }
+        _ => refusal(error),
+    })?;
+    let name = &it.item.name;
+    match status.parse()? {
+        ItemStatus::Proposed => say!("{name} {version} waits for an approval: devart inbox"),
+        _ => say!("{name} {version} can be installed: devart marketplace install {name}"),
+    }
+    Ok(())
+}
+
+/// What was observed here in the last 30 days.
+#[derive(Debug, Deserialize)]
+struct Figures {
+    uses: u64,
+    failure_rate: Option<f64>,
+    p50_cost_usd: Option<Decimal>,
+    p95_cost_usd: Option<Decimal>,
+}
+
+impl Figures {
+    fn told(&self) -> String {
+        let (Some(rate), Some(half), Some(most)) =
+            (self.failure_rate, self.p50_cost_usd, self.p95_cost_usd)
+        else {
+            return "not used in the last 30 days".to_owned();
+        };
+        format!(
+            "{} uses in 30 days, {:.0} % failed, half cost at most {} USD, 95 % at most {} USD",
+            self.uses,
+            rate * 100.0,
+            half.normalize(),
+            most.normalize()
+        )
+    }
+}
+
+#[derive(sqlx::FromRow)]
+struct Line {
+    name: String,
+    version: String,
+    kind: String,
+    status: String,
+    status_reason: Option<String>,
+    description: Option<String>,
+    figures: Json<Figures>,
+}
+
+impl Line {
+    fn say(&self) {
+        let status = match (&self.status, &self.status_reason) {
+            (status, _) if status == ItemStatus::Active.as_str() => String::new(),
+            (status, None) => format!(", {status}"),
+            (status, Some(reason)) => format!(", {status}: {reason}"),
+        };
+        let line = format!("{} {}  {}{status}", self.name, self.version, self.kind);
+        say!("{}", output::one_line(&line));
+        if let Some(line) = self.description.as_deref().and_then(|it| it.lines().next()) {
+            say!("    {line}");
+        }
+        say!("    {}", self.figures.told());
+    }
+}
+
+async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
+    let lines: Vec<Line> = sqlx::query_as(
+        "select m.name, m.version, lower(m.type::text) as kind, m.status::text as status,
+                m.status_reason, m.description, devart.item_figures(m.name) as figures
+         from devart.search_marketplace($1, $2, upper($3)::devart.item_type, $4) s
+         join devart.marketplace_items m on m.id = s.item_id
+         order by s.place",
+    )
+    .bind(it.words.join(" "))
+    .bind(&it.tag)
+    .bind(&it.kind)
+    .bind(it.by_use)
+    .fetch_all(db)
+    .await?;
+    match lines.is_empty() {
+        true => say!("There is nothing like this in the marketplace."),
+        false => lines.iter().for_each(Line::say),
+    }
+    Ok(())
+}
+
+async fn show(db: &mut PgConnection, item: &Item) -> Result<()> {
+    let version = existing_version(db, item).await?;
+    let line: Line = sqlx::query_as(
+        "select name, version, lower(type::text) as kind, status::text as status, status_reason,
+                description, devart.item_figures(name, version) as figures
+         from devart.marketplace_items where name = $1 and version = $2",
+    )
+    .bind(&item.name)
+    .bind(&version)
+    .fetch_one(&mut *db)
+    .await?;
+    line.say();
+    let manifest: Value = sqlx::query_scalar(
+        "select manifest from devart.marketplace_items where name = $1 and version = $2",
+    )
+    .bind(&item.name)
+    .bind(&version)
+    .fetch_one(db)
+    .await?;
+    output::print(&(output::json(&manifest) + "\n"));
+    Ok(())
+}
+
+/// The version that is asked for, or the one that would be installed.
+async fn existing_version(db: &mut PgConnection, item: &Item) -> Result<String> {
+    let version = sqlx::query_scalar(
+        "select i.version from devart.marketplace_items i
+         where i.name = $1 and i.version = coalesce(
+             $2, (select m.version from devart.marketplace m where m.name = $1))",
+    )
+    .bind(&item.name)
+    .bind(&item.version)
+    .fetch_optional(db)
+    .await?;
+    version.with_context(|| format!("there is no such thing in the marketplace: {}", item.name))
+}
+
+/// What `devart.install_item` answers, as far as it is told here.
+#[derive(Debug, Deserialize)]
+struct Installed {
+    name: String,
+    version: String,
+    status: String,
+    status_reason: Option<String>,
+    agent_name: Option<String>,
+    api_key: Option<String>,
+    configuration: Option<Value>,
+}
+
+async fn install(db: &mut PgConnection, it: &Install) -> Result<()> {
+    let Json(installed): Json<Installed> =
+        sqlx::query_scalar("select devart.install_item($1, $2, $3, $4)")
+            .bind(&it.item.name)
+            .bind(&it.item.version)
+            .bind(&it.agent_name)
+            .bind(Json(variables(&it.configuration)?))
+            .fetch_one(db)
+            .await
+            .map_err(refusal)?;
+    let (name, version) = (&installed.name, &installed.version);
+    if installed.status == ItemStatus::Deprecated.as_str() {
+        let reason = installed.status_reason.as_deref();
+        let reason = output::one_line(reason.unwrap_or("use something else"));
+        say!("{name} {version} is deprecated: {reason}");
+    }
+    let Some(key) = &installed.api_key else {
+        say!("{name} {version} can be started: devart workflow run {name}");
+        return Ok(());
+    };
+    let agent_name = installed.agent_name.as_deref().unwrap_or(name);
+    say!("{name} {version} is the agent {agent_name} here. Start its program with");
+    say!("DEVART_API_KEY={key}");
+    if let Some(configuration) = installed
+        .configuration
+        .filter(|it| *it != Value::Object(Default::default()))
+    {
+        say!("and configure it with");
+        output::print(&(output::json(&configuration) + "\n"));
+    }
+    Ok(())
+}
+
+async fn judge(db: &mut PgConnection, it: &Judge, status: ItemStatus) -> Result<()> {
+    let version = version_of(&it.item)?;
+    sqlx::query("select devart.set_item_status($1, $2, $3::text::devart.item_status, $4)")
+        .bind(&it.item.name)
+        .bind(version)
+        .bind(status.as_str())
+        .bind(&it.reason)
+        .execute(db)
+        .await
+        .map_err(refusal)?;
+    say!("{} {version} is {status}", it.item.name);
+    Ok(())
+}
+
+async fn card(db: &mut PgConnection, it: &Card) -> Result<()> {
+    ensure!(it.url.contains("://"), "this is no address: {}", it.url);
+    let version = existing_version(db, &it.item).await?;
+    let card: Option<Value> = sqlx::query_scalar("select devart.agent_card($1, $2, $3)")
+        .bind(&it.item.name)
+        .bind(version)
+        .bind(&it.url)
+        .fetch_one(db)
+        .await?;
+    let card = card.with_context(|| format!("{} is no agent", it.item.name))?;
+    output::print(&(output::json(&card) + "\n"));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_item_is_written_with_its_owner_and_may_name_a_version() {
+        let item: Item = "acme/review@1.0.0".parse().expect("valid");
+        assert_eq!(item.version.as_deref(), Some("1.0.0"));
+        assert_eq!("acme/review".parse::<Item>().expect("valid").version, None);
+        assert!("review".parse::<Item>().is_err());
+    }
+}

@@ -1,0 +1,409 @@
+//! `devart sandbox`: where agents run what they do not trust.
+
+use std::env::var;
+use std::io::{IsTerminal, Write, stderr, stdout};
+use std::process;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail, ensure};
+use clap::{Args, Subcommand};
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_common::{database, output};
+use devart_core::status::SandboxStatus;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::json;
+use sqlx::types::Decimal;
+use sqlx::{Connection, PgConnection};
+use uuid::Uuid;
+
+use super::token;
+use crate::api::Api;
+use crate::people::Role;
+use crate::{columns, names};
+
+/// How long one that is asked for may take before it runs.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
+
+/// What can be done with sandboxes.
+#[derive(Debug, Subcommand)]
+pub enum Sandbox {
+    /// Show those that have not ended, the newest first
+    List(List),
+    /// Ask for one for an agent, wait until it runs, and print its id
+    Request(Request),
+    /// Run a command in one: `devart sandbox run ID -- ls -l`
+    Run(Run),
+    /// Show what has been written in one
+    Logs(Logs),
+    /// Let one last longer
+    Extend(Extend),
+    /// End one; nothing in it is kept
+    Stop(Stop),
+}
+
+/// What to show.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Also those that have ended
+    #[arg(long)]
+    all: bool,
+}
+
+/// A sandbox to make.
+#[derive(Debug, Args)]
+pub struct Request {
+    /// The agent's name
+    #[arg(value_parser = names::name)]
+    agent: String,
+    /// What it runs; that of the setting `sandbox_image` when left out
+    #[arg(long, value_parser = names::name)]
+    image: Option<String>,
+    /// What can be reached from it, as host:port or CIDR; may be given several times
+    #[arg(long, value_parser = names::name)]
+    egress: Vec<String>,
+    /// After how many seconds it ends by itself
+    #[arg(long, default_value_t = 3600, value_parser = clap::value_parser!(i32).range(1..))]
+    seconds: i32,
+}
+
+/// A command.
+#[derive(Debug, Args)]
+pub struct Run {
+    id: Uuid,
+    /// After how many seconds it is ended
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3600))]
+    timeout: u32,
+    /// The program and its arguments
+    #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
+    command: Vec<String>,
+}
+
+/// Which lines.
+#[derive(Debug, Args)]
+pub struct Logs {
+    id: Uuid,
+    /// Go on until it ends
+    #[arg(short, long)]
+    follow: bool,
+    /// How many lines to begin with
+    #[arg(short = 'n', long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    lines: u32,
+}
+
+/// More time.
+#[derive(Debug, Args)]
+pub struct Extend {
+    id: Uuid,
+    #[arg(value_parser = clap::value_parser!(i32).range(1..))]
+    seconds: i32,
+}
+
+/// What ends.
+#[derive(Debug, Args)]
+pub struct Stop {
+    id: Uuid,
+    /// Told to people
+    #[arg(long, value_parser = reason)]
+    reason: Option<String>,
+}
+
+fn reason(text: &str) -> Result<String, String> {
+    names::line(text, 1000)
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`; what is done in
+/// a sandbox goes through the API.
+pub async fn run(command: Sandbox) -> Result<()> {
+    match command {
+        Sandbox::Run(it) => run_in(&it).await,
+        Sandbox::Logs(it) => logs(&it).await,
+        Sandbox::List(it) => with_database(async |db| list(db, it.all).await).await,
+        Sandbox::Request(it) => with_database(async |db| request(db, &it).await).await,
+        Sandbox::Extend(it) => with_database(async |db| extend(db, &it).await).await,
+        Sandbox::Stop(it) => with_database(async |db| stop(db, &it).await).await,
+    }
+}
+
+async fn with_database(work: impl AsyncFnOnce(&mut PgConnection) -> Result<()>) -> Result<()> {
+    let mut connection = super::connect().await?;
+    work(&mut connection).await?;
+    connection.close().await.context("closing the connection")
+}
+
+#[derive(sqlx::FromRow)]
+struct Row {
+    id: Uuid,
+    agent: String,
+    status: String,
+    image: String,
+    seconds_left: i64,
+    cost_usd: Decimal,
+    why: Option<String>,
+}
+
+const LIST: &str = "
+    select s.id, a.name::text as agent, s.status::text as status, s.image, s.cost_usd,
+           case when s.ended_at is null
+               then greatest(0, extract(epoch from s.expires_at - now()))::bigint else 0
+           end as seconds_left,
+           coalesce(s.reason, s.phase_reason) as why
+    from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
+    where $1 or s.ended_at is null
+    order by s.id desc limit 1000";
+
+async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
+    let rows: Vec<Row> = sqlx::query_as(LIST)
+        .bind(all)
+        .fetch_all(db)
+        .await
+        .context("looking at the sandboxes")?;
+    if rows.is_empty() {
+        say!("There are no sandboxes. To make one: devart sandbox request AGENT");
+        return Ok(());
+    }
+    let heads = ["ID", "STATUS", "AGENT", "IMAGE", "LEFT", "USD"];
+    let mut table = vec![heads.map(str::to_owned).to_vec()];
+    table.extend(rows.iter().map(Row::cells));
+    let mut lines = columns::aligned(&table).into_iter();
+    lines.by_ref().take(1).for_each(|heads| say!("{heads}"));
+    for (row, line) in rows.iter().zip(lines) {
+        say!("{line}");
+        if let Some(why) = &row.why {
+            say!("    {}", output::one_line(why));
+        }
+    }
+    Ok(())
+}
+
+impl Row {
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.id.to_string(),
+            self.status.clone(),
+            output::one_line(&self.agent),
+            output::one_line(&self.image),
+            left(self.seconds_left),
+            self.cost_usd.normalize().to_string(),
+        ]
+    }
+}
+
+fn left(seconds: i64) -> String {
+    match seconds {
+        0 => "-".to_owned(),
+        1..120 => format!("{seconds} s"),
+        120..7_200 => format!("{} min", seconds / 60),
+        _ => format!("{} h", seconds / 3_600),
+    }
+}
+
+async fn request(db: &mut PgConnection, it: &Request) -> Result<()> {
+    let agent: Option<Uuid> = sqlx::query_scalar("select id from devart.agents where name = $1")
+        .bind(&it.agent)
+        .fetch_optional(&mut *db)
+        .await
+        .context("looking for the agent")?;
+    let agent = agent.with_context(|| format!("there is no agent {:?}", it.agent))?;
+    let id: Uuid = sqlx::query_scalar(
+        "select id from devart.request_sandbox(
+             agent_id => $1, image => $2, egress => $3, ttl_seconds => $4)",
+    )
+    .bind(agent)
+    .bind(&it.image)
+    .bind(&it.egress)
+    .bind(it.seconds)
+    .fetch_one(&mut *db)
+    .await
+    .map_err(database::explain)
+    .context("asking for a sandbox")?;
+    wait_until_it_runs(db, id).await?;
+    say!("{id}");
+    Ok(())
+}
+
+async fn wait_until_it_runs(db: &mut PgConnection, id: Uuid) -> Result<()> {
+    let give_up_at = Instant::now() + PATIENCE;
+    loop {
+        let (status, why): (String, Option<String>) = sqlx::query_as(
+            "select status::text, coalesce(reason, phase_reason)
+             from devart.agent_sandboxes where id = $1",
+        )
+        .bind(id)
+        .fetch_one(&mut *db)
+        .await
+        .context("looking at the sandbox")?;
+        let why = why.unwrap_or_else(|| "no reason is known".to_owned());
+        match status.parse()? {
+            SandboxStatus::Running => return Ok(()),
+            SandboxStatus::Requested | SandboxStatus::Provisioning => ensure!(
+                Instant::now() < give_up_at,
+                "sandbox {id} does not run yet: {why}"
+            ),
+            _ => bail!("sandbox {id} is {status}: {why}"),
+        }
+        tokio::time::sleep(BETWEEN_LOOKS).await;
+    }
+}
+
+async fn extend(db: &mut PgConnection, it: &Extend) -> Result<()> {
+    let until: String = sqlx::query_scalar(
+        "select to_char(expires_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"')
+         from devart.extend_sandbox($1, $2)",
+    )
+    .bind(it.id)
+    .bind(it.seconds)
+    .fetch_one(db)
+    .await
+    .map_err(database::explain)
+    .context("extending the sandbox")?;
+    say!("It lasts until {until}.");
+    Ok(())
+}
+
+async fn stop(db: &mut PgConnection, it: &Stop) -> Result<()> {
+    let status: String =
+        sqlx::query_scalar("select status::text from devart.terminate_sandbox($1, $2)")
+            .bind(it.id)
+            .bind(&it.reason)
+            .fetch_one(db)
+            .await
+            .map_err(database::explain)
+            .context("ending the sandbox")?;
+    say!("It is {status}.");
+    Ok(())
+}
+
+/// What came of a command.
+#[derive(Deserialize)]
+struct Outcome {
+    exit_code: Option<i32>,
+    stdout: String,
+    stderr: String,
+    is_truncated: bool,
+}
+
+/// Ends this process as the command has ended.
+async fn run_in(it: &Run) -> Result<()> {
+    let body = json!({"command": it.command, "timeout_seconds": it.timeout});
+    let path = format!("/api/sandboxes/{}/exec", it.id);
+    let answer = api()
+        .await?
+        .follow(Method::POST, &path, Some(&body))
+        .await?;
+    let outcome: Outcome = answer.json().await.context("the answer broke off")?;
+    write(&mut stdout(), &outcome.stdout, stdout().is_terminal());
+    write(&mut stderr(), &outcome.stderr, stderr().is_terminal());
+    if outcome.is_truncated {
+        warn!("It wrote more than this, which is not kept.");
+    }
+    match outcome.exit_code {
+        Some(0) => Ok(()),
+        Some(code) => process::exit(code),
+        None => bail!("its {} s were up, and it was ended", it.timeout),
+    }
+}
+
+async fn logs(it: &Logs) -> Result<()> {
+    let which = format!("follow={}&tail_lines={}", it.follow, it.lines);
+    let path = format!("/api/sandboxes/{}/logs?{which}", it.id);
+    let mut answer = api().await?.follow(Method::GET, &path, None).await?;
+    let is_terminal = stdout().is_terminal();
+    let mut cut = Vec::new();
+    while let Some(piece) = answer.chunk().await.context("the log broke off")? {
+        cut.extend_from_slice(&piece);
+        let whole = whole_characters(&cut);
+        let text = String::from_utf8_lossy(&cut[..whole]).into_owned();
+        cut.drain(..whole);
+        write(&mut stdout(), &text, is_terminal);
+    }
+    Ok(())
+}
+
+/// How much of a text can be shown before more of it comes: a character may have been cut.
+fn whole_characters(text: &[u8]) -> usize {
+    match str::from_utf8(text) {
+        Err(error) if error.error_len().is_none() => error.valid_up_to(),
+        _ => text.len(),
+    }
+}
+
+/// What a program wrote that nobody trusts: a terminal obeys nothing of it. What cannot be written has
+/// no reader any more.
+fn write(target: &mut impl Write, text: &str, is_terminal: bool) {
+    let text = match is_terminal {
+        true => {
+            let cells: Vec<String> = text.split('\t').map(output::shown).collect();
+            cells.join("\t")
+        }
+        false => text.to_owned(),
+    };
+    let _ = target.write_all(text.as_bytes());
+    let _ = target.flush();
+}
+
+/// This installation's API, as a supervisor; or without one that of `DEVART_API_URL`, as whoever
+/// `DEVART_TOKEN` is for.
+async fn api() -> Result<Api> {
+    let layout = Layout::find()?;
+    match Installation::open(&layout) {
+        Ok(installation) => {
+            let token = token::make(&layout, Role::Supervisor, 2).await?;
+            Api::new(installation.get("API_URL")?, &token)
+        }
+        Err(error) => match (var("DEVART_API_URL"), var("DEVART_TOKEN")) {
+            (Ok(url), Ok(token)) => Api::new(url.trim_end_matches('/'), &token),
+            _ => Err(error.context("no API: DEVART_API_URL is not set either")),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Program {
+        #[command(subcommand)]
+        command: Sandbox,
+    }
+
+    #[test]
+    fn all_behind_the_id_is_the_command() {
+        let id = Uuid::nil().to_string();
+        for line in [
+            vec!["sandbox", "run", &id, "ls", "-l", "--all"],
+            vec!["sandbox", "run", &id, "--", "ls", "-l", "--all"],
+        ] {
+            let program = Program::try_parse_from(line).expect("valid");
+            let Sandbox::Run(run) = program.command else {
+                panic!("it is a run");
+            };
+            assert_eq!(run.command, ["ls", "-l", "--all"]);
+        }
+        assert!(Program::try_parse_from(["sandbox", "run", &id]).is_err());
+    }
+
+    #[test]
+    fn a_terminal_obeys_no_program_in_a_sandbox() {
+        let written = |is_terminal| {
+            let mut written = Vec::new();
+            write(&mut written, "a\tb\u{1b}[2K\n", is_terminal);
+            String::from_utf8(written).expect("text")
+        };
+        assert_eq!(written(true), "a\tb\\u{1b}[2K\n");
+        assert_eq!(written(false), "a\tb\u{1b}[2K\n");
+    }
+
+    #[test]
+    fn a_character_is_shown_when_all_of_it_has_come() {
+        assert_eq!(whole_characters("aü".as_bytes()), 3);
+        assert_eq!(whole_characters(&"aü".as_bytes()[..2]), 1);
+        assert_eq!(whole_characters(&[b'a', 0xff]), 2);
+    }
+}

@@ -1,0 +1,229 @@
+//! `devart schedule`: what starts workflows by the clock.
+
+use anyhow::{Context, Error, Result, anyhow};
+use clap::{Args, Subcommand, ValueEnum};
+use devart_common::{database, output};
+use serde_json::json;
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+use uuid::Uuid;
+
+use super::workflow::variables;
+use crate::names;
+
+/// What can be done with schedules.
+#[derive(Debug, Subcommand)]
+pub enum Schedule {
+    /// Start a workflow by the clock
+    Add(Add),
+    /// Show the schedules
+    List,
+    /// Show the next starts
+    Next(Next),
+    /// Show the latest starts, and why some were left out
+    Starts(Named),
+    /// Let it start nothing until it is resumed
+    Pause(Named),
+    /// Go on with the next start to come
+    Resume(Named),
+    /// Delete a schedule; the runs that it started stay
+    Remove(Named),
+}
+
+/// What becomes of a start when the run before it is still open.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum Overlap {
+    Skip,
+    Allow,
+    CancelPrevious,
+}
+
+/// A new schedule.
+#[derive(Debug, Args)]
+pub struct Add {
+    #[arg(value_parser = names::name)]
+    name: String,
+    /// The workflow's name
+    #[arg(long)]
+    workflow: String,
+    /// Minute, hour, day of the month, month and weekday, or @daily and its like
+    #[arg(long)]
+    cron: String,
+    /// Whose clock it goes by
+    #[arg(long, default_value = "UTC")]
+    time_zone: String,
+    /// When the run before is still open
+    #[arg(long, default_value = "skip")]
+    overlap: Overlap,
+    /// A variable as NAME=VALUE; may be given several times
+    #[arg(long = "var", value_name = "NAME=VALUE")]
+    variables: Vec<String>,
+}
+
+/// A schedule by its name.
+#[derive(Debug, Args)]
+pub struct Named {
+    name: String,
+}
+
+/// A preview.
+#[derive(Debug, Args)]
+pub struct Next {
+    name: String,
+    #[arg(short, default_value_t = 5, value_parser = clap::value_parser!(i32).range(1..=100))]
+    n: i32,
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+pub async fn run(command: Schedule) -> Result<()> {
+    let mut connection = super::connect().await?;
+    let db = &mut connection;
+    match command {
+        Schedule::Add(it) => add(db, &it).await?,
+        Schedule::List => list(db).await?,
+        Schedule::Next(it) => next(db, &it).await?,
+        Schedule::Starts(it) => starts(db, &it.name).await?,
+        Schedule::Pause(it) => activate(db, &it.name, false).await?,
+        Schedule::Resume(it) => activate(db, &it.name, true).await?,
+        Schedule::Remove(it) => remove(db, &it.name).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+fn refusal(error: sqlx::Error) -> Error {
+    match error.as_database_error() {
+        Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
+        _ => database::explain(error),
+    }
+}
+
+async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
+    let overlap = match it.overlap {
+        Overlap::Skip => "skip",
+        Overlap::Allow => "allow",
+        Overlap::CancelPrevious => "cancel_previous",
+    };
+    let next_at: Option<OffsetDateTime> =
+        sqlx::query_scalar("select next_at from devart.create_schedule($1, $2, $3, $4, $5, $6)")
+            .bind(&it.name)
+            .bind(&it.workflow)
+            .bind(&it.cron)
+            .bind(&it.time_zone)
+            .bind(Json(variables(&it.variables)?))
+            .bind(overlap)
+            .fetch_one(db)
+            .await
+            .map_err(refusal)?;
+    say!(
+        "{} starts {} next at {}",
+        it.name,
+        it.workflow,
+        shown(next_at)
+    );
+    Ok(())
+}
+
+fn shown(at: Option<OffsetDateTime>) -> String {
+    at.and_then(|at| at.format(&Rfc3339).ok())
+        .unwrap_or_else(|| "no time".to_owned())
+}
+
+async fn list(db: &mut PgConnection) -> Result<()> {
+    type Row = (
+        String,
+        String,
+        String,
+        String,
+        bool,
+        Option<String>,
+        Option<OffsetDateTime>,
+    );
+    let schedules: Vec<Row> = sqlx::query_as(
+        "select name, workflow, cron, time_zone, is_active, reason, next_at
+         from devart.schedules order by name",
+    )
+    .fetch_all(db)
+    .await?;
+    for (name, workflow, cron, time_zone, is_active, reason, next_at) in schedules {
+        let state = match (is_active, reason) {
+            (true, _) => format!("next at {}", shown(next_at)),
+            (false, Some(reason)) => format!("paused: {reason}"),
+            (false, None) => "paused".to_owned(),
+        };
+        let line = format!("{name}  {workflow}  {cron}  {time_zone}  {state}");
+        say!("{}", output::one_line(&line));
+    }
+    Ok(())
+}
+
+async fn find(db: &mut PgConnection, name: &str) -> Result<Uuid> {
+    let id = sqlx::query_scalar("select id from devart.schedules where name = $1")
+        .bind(name)
+        .fetch_optional(db)
+        .await?;
+    id.with_context(|| format!("there is no such schedule: {name}"))
+}
+
+async fn next(db: &mut PgConnection, it: &Next) -> Result<()> {
+    let id = find(db, &it.name).await?;
+    let starts: Vec<OffsetDateTime> = sqlx::query_scalar("select devart.next_starts($1, $2)")
+        .bind(id)
+        .bind(it.n)
+        .fetch_all(db)
+        .await?;
+    starts
+        .into_iter()
+        .for_each(|at| say!("{}", shown(Some(at))));
+    Ok(())
+}
+
+async fn starts(db: &mut PgConnection, name: &str) -> Result<()> {
+    let id = find(db, name).await?;
+    let starts: Vec<(OffsetDateTime, Option<Uuid>, Option<String>)> = sqlx::query_as(
+        "select planned_at, run_id, reason from devart.schedule_starts
+         where schedule_id = $1 order by planned_at desc limit 50",
+    )
+    .bind(id)
+    .fetch_all(db)
+    .await?;
+    for (planned_at, run_id, reason) in starts {
+        let outcome = run_id
+            .map(|id| format!("run {id}"))
+            .or(reason)
+            .unwrap_or_default();
+        say!(
+            "{}  {}",
+            shown(Some(planned_at)),
+            output::one_line(&outcome)
+        );
+    }
+    Ok(())
+}
+
+async fn activate(db: &mut PgConnection, name: &str, active: bool) -> Result<()> {
+    let id = find(db, name).await?;
+    let next_at: Option<OffsetDateTime> =
+        sqlx::query_scalar("select next_at from devart.update_schedule($1, $2)")
+            .bind(id)
+            .bind(Json(json!({"is_active": active})))
+            .fetch_one(db)
+            .await
+            .map_err(refusal)?;
+    match active {
+        true => say!("{name} goes on at {}", shown(next_at)),
+        false => say!("{name} is paused"),
+    }
+    Ok(())
+}
+
+async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
+    let id = find(db, name).await?;
+    sqlx::query("select devart.delete_schedule($1)")
+        .bind(id)
+        .execute(db)
+        .await?;
+    say!("{name} is no more");
+    Ok(())
+}

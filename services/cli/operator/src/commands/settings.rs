@@ -1,0 +1,143 @@
+//! `devart settings`: what operators may change while devart runs.
+
+use anyhow::{Context, Error, Result, anyhow};
+use clap::{Args, Subcommand};
+use devart_common::database;
+use serde_json::Value;
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+
+/// What can be done with settings.
+#[derive(Debug, Subcommand)]
+pub enum Settings {
+    /// Show one with its default and what it may be
+    Get(Named),
+    /// Change one; it counts at once, everywhere
+    Set(Set),
+    /// Give one its default back
+    Reset(Named),
+}
+
+/// A setting by its key.
+#[derive(Debug, Args)]
+pub struct Named {
+    key: String,
+}
+
+/// A new value.
+#[derive(Debug, Args)]
+pub struct Set {
+    key: String,
+    /// JSON; what is none counts as text
+    #[arg(allow_hyphen_values = true)]
+    value: String,
+}
+
+#[derive(sqlx::FromRow)]
+struct Setting {
+    key: String,
+    value: Json<Value>,
+    default_value: Option<Json<Value>>,
+    unit: Option<String>,
+    description: String,
+    schema: Json<Value>,
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`. Without a
+/// command: shows all.
+pub async fn run(command: Option<Settings>) -> Result<()> {
+    let mut connection = super::connect().await?;
+    let db = &mut connection;
+    match command {
+        None => list(db).await?,
+        Some(Settings::Get(it)) => find(db, &it.key).await?.show(),
+        Some(Settings::Set(it)) => set(db, &it).await?,
+        Some(Settings::Reset(it)) => reset(db, &it.key).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+async fn list(db: &mut PgConnection) -> Result<()> {
+    let settings: Vec<Setting> = sqlx::query_as("select * from devart.settings() order by key")
+        .fetch_all(db)
+        .await?;
+    for it in settings {
+        say!("{}", it.line());
+        say!("    {}", it.description);
+    }
+    Ok(())
+}
+
+async fn find(db: &mut PgConnection, key: &str) -> Result<Setting> {
+    let found = sqlx::query_as("select * from devart.settings() where key = $1")
+        .bind(key)
+        .fetch_optional(db)
+        .await?;
+    found.with_context(|| format!("there is no such setting: {key}"))
+}
+
+async fn set(db: &mut PgConnection, it: &Set) -> Result<()> {
+    let value = serde_json::from_str(&it.value).unwrap_or_else(|_| Value::from(it.value.as_str()));
+    sqlx::query("select devart.set_setting($1, $2)")
+        .bind(&it.key)
+        .bind(Json(value))
+        .execute(&mut *db)
+        .await
+        .map_err(refusal)?;
+    say!("{}", find(db, &it.key).await?.line());
+    Ok(())
+}
+
+async fn reset(db: &mut PgConnection, key: &str) -> Result<()> {
+    sqlx::query("select devart.reset_setting($1)")
+        .bind(key)
+        .execute(&mut *db)
+        .await
+        .map_err(refusal)?;
+    say!("{}", find(db, key).await?.line());
+    Ok(())
+}
+
+fn refusal(error: sqlx::Error) -> Error {
+    match error.as_database_error() {
+        Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
+        _ => database::explain(error),
+    }
+}
+
+impl Setting {
+    /// `lease_seconds = 120 seconds, default 60`
+    fn line(&self) -> String {
+        let unit = self.unit.as_ref().map(|unit| format!(" {unit}"));
+        let default = self.default_value.as_ref().filter(|it| **it != self.value);
+        let default = default.map(|it| format!(", default {}", it.0));
+        let (unit, default) = (unit.unwrap_or_default(), default.unwrap_or_default());
+        format!("{} = {}{unit}{default}", self.key, self.value.0)
+    }
+
+    fn show(&self) {
+        say!("{}", self.line());
+        say!("{}", self.description);
+        say!("It fits the JSON Schema {}", self.schema.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_line_tells_the_default_where_it_is_not_that() {
+        let setting = |value: i32| Setting {
+            key: "lease_seconds".to_owned(),
+            value: Json(json!(value)),
+            default_value: Some(Json(json!(60))),
+            unit: Some("seconds".to_owned()),
+            description: String::new(),
+            schema: Json(json!({})),
+        };
+        assert_eq!(setting(60).line(), "lease_seconds = 60 seconds");
+        assert_eq!(setting(5).line(), "lease_seconds = 5 seconds, default 60");
+    }
+}

@@ -1,0 +1,60 @@
+//! `devart telegram`: which account somebody at Telegram acts for.
+
+use anyhow::{Context, Result};
+use clap::Subcommand;
+use devart_common::database;
+use sqlx::{Connection, PgConnection};
+
+use crate::{names, people};
+
+/// What can be done about a person's link.
+#[derive(Debug, Subcommand)]
+pub enum Telegram {
+    /// Print what a person sends the bot, so that it knows them
+    Link {
+        #[arg(value_parser = names::email)]
+        email: String,
+    },
+    /// Forget who a person is at Telegram
+    Unlink {
+        #[arg(value_parser = names::email)]
+        email: String,
+    },
+}
+
+/// Does it.
+pub async fn run(command: &Telegram) -> Result<()> {
+    let mut connection = super::connect().await?;
+    match command {
+        Telegram::Link { email } => link(&mut connection, email).await?,
+        Telegram::Unlink { email } => unlink(&mut connection, email).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+async fn link(connection: &mut PgConnection, email: &str) -> Result<()> {
+    let id = people::account(connection, email).await?;
+    let code: String = sqlx::query_scalar("select code from devart.create_telegram_link_code($1)")
+        .bind(id)
+        .fetch_one(connection)
+        .await
+        .map_err(database::explain)
+        .context("making a code")?;
+    say!("Within ten minutes, in a private chat with the bot: /link {code}");
+    Ok(())
+}
+
+async fn unlink(connection: &mut PgConnection, email: &str) -> Result<()> {
+    let id = people::account(connection, email).await?;
+    let was_linked = sqlx::query_scalar("select devart.unlink_telegram($1)")
+        .bind(id)
+        .fetch_one(connection)
+        .await
+        .map_err(database::explain)
+        .context("ending the link")?;
+    match was_linked {
+        true => say!("{email} is not linked to Telegram any more"),
+        false => say!("{email} was not linked to Telegram"),
+    }
+    Ok(())
+}

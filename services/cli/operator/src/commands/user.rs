@@ -1,0 +1,286 @@
+//! `devart user`: accounts of people. It asks the database only, so it works also when no API runs
+//! and nobody can log in.
+
+use std::io::{BufRead, IsTerminal, Write};
+
+use anyhow::{Context, Result};
+use clap::{Subcommand, ValueEnum};
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_common::{database, random};
+use devart_kit::mail::{Letter, MailArgs, Mailer};
+use devart_kit::password;
+use devart_kit::secret::Secret;
+use sqlx::{Connection, PgConnection};
+use time::OffsetDateTime;
+
+use crate::people::{self, Role};
+use crate::{given_keys, names};
+
+/// What can be done with accounts.
+#[derive(Debug, Subcommand)]
+pub enum User {
+    /// Add an account, or change an account's role
+    Add {
+        #[arg(value_parser = names::new_email)]
+        email: String,
+        #[arg(long)]
+        role: Role,
+        /// Read the password from standard input instead of making one up
+        #[arg(long)]
+        password_stdin: bool,
+    },
+    /// Print a link by which somebody makes an account of their own; with SMTP_URL it is mailed, too
+    Invite {
+        #[arg(value_parser = names::new_email)]
+        email: String,
+        #[arg(long, default_value = "viewer")]
+        role: Role,
+    },
+    /// Change what somebody may do
+    Role {
+        #[arg(value_parser = names::email)]
+        email: String,
+        role: Permission,
+    },
+    /// Give somebody a new password, which ends their sessions
+    Reset {
+        #[arg(value_parser = names::email)]
+        email: String,
+        /// Read the password from standard input instead of making one up
+        #[arg(long)]
+        password_stdin: bool,
+    },
+    /// Show who has an account or is invited, and what they may do
+    List,
+    /// Remove an account or an invitation
+    Remove {
+        #[arg(value_parser = names::email)]
+        email: String,
+    },
+}
+
+/// What somebody with an account may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Permission {
+    /// Everything.
+    Admin,
+    /// Work, agents, budgets, approvals.
+    Supervisor,
+    /// Looking.
+    Viewer,
+    /// Nothing.
+    None,
+}
+
+impl Permission {
+    fn role(self) -> Option<&'static str> {
+        match self {
+            Self::Admin => Some(Role::Admin.name()),
+            Self::Supervisor => Some(Role::Supervisor.name()),
+            Self::Viewer => Some(Role::Viewer.name()),
+            Self::None => None,
+        }
+    }
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+pub async fn run(command: User) -> Result<()> {
+    let mut connection = super::connect().await?;
+    match command {
+        User::Add {
+            email,
+            role,
+            password_stdin,
+        } => add(&mut connection, &email, role, password_stdin).await?,
+        User::Invite { email, role } => invite(&mut connection, &email, role).await?,
+        User::Role { email, role } => set_role(&mut connection, &email, role).await?,
+        User::Reset {
+            email,
+            password_stdin,
+        } => reset(&mut connection, &email, password_stdin).await?,
+        User::List => list(&mut connection).await?,
+        User::Remove { email } => remove(&mut connection, &email).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+/// The password comes from standard input with `password_stdin`, else it is made up for a new account
+/// and printed once.
+async fn add(
+    connection: &mut PgConnection,
+    email: &str,
+    role: Role,
+    password_stdin: bool,
+) -> Result<()> {
+    let is_new = !people::exists(connection, email).await?;
+    let made_up = (is_new && !password_stdin).then(|| random::word(20));
+    let given = password_stdin.then(read_password).transpose()?;
+    let password = made_up.as_deref().or(given.as_deref());
+    people::put(connection, email, password, role).await?;
+    let what = if is_new { "a new" } else { "now" };
+    say!("{email} is {what} {}", role.name());
+    if let Some(password) = made_up {
+        say!("password: {password}");
+    }
+    // Whoever was in before, or may do less now, may have given them out.
+    given_keys::name(&given_keys::of(connection, email).await?);
+    Ok(())
+}
+
+async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Result<()> {
+    let signs_in_elsewhere = setting("SUPABASE_URL").is_some();
+    let token = (!signs_in_elsewhere).then(Secret::random);
+    sqlx::query("select devart_private.invite_user($1, $2::devart.app_role, $3)")
+        .bind(email)
+        .bind(role.name())
+        .bind(token.as_ref().map(|token| token.sha256().to_vec()))
+        .execute(connection)
+        .await
+        .map_err(database::explain)
+        .with_context(|| format!("inviting {email}"))?;
+    say!("{email} is invited as {}", role.name());
+    let Some(token) = token else {
+        say!("and gets that role once Supabase Auth has confirmed the address: invite them there");
+        return Ok(());
+    };
+    let address = setting("API_PUBLIC_URL").or_else(|| setting("API_URL"));
+    let address = address.context("API_PUBLIC_URL is not set: where do browsers reach the API?")?;
+    let address = address.trim_end_matches('/');
+    let link = format!("{address}/auth/v1/verify?token={}", token.text());
+    say!("link, good once within seven days: {link}");
+    mail(email, &link).await
+}
+
+async fn mail(email: &str, link: &str) -> Result<()> {
+    let args = MailArgs {
+        smtp_url: setting("SMTP_URL").unwrap_or_default().into(),
+        mail_from: setting("MAIL_FROM").unwrap_or_else(|| "devart <devart@localhost>".to_owned()),
+    };
+    let Some(mailer) = Mailer::new(&args)? else {
+        say!("It was not mailed, as no SMTP_URL is set: pass it on.");
+        return Ok(());
+    };
+    let sent = mailer.send(&Letter::Invite.write(email, link)).await;
+    sent.context("the link was not mailed: pass it on")?;
+    say!("It was mailed.");
+    Ok(())
+}
+
+/// What people chose in this installation, or in the environment of a machine without one.
+pub(super) fn setting(name: &str) -> Option<String> {
+    let layout = Layout::find().ok();
+    let chosen = layout.as_ref().and_then(|it| it.settings(|_| true).ok());
+    let chosen = chosen.and_then(|mut it| it.remove(name));
+    let recorded = || {
+        let installation = Installation::open(layout.as_ref()?).ok()?;
+        installation.get(name).ok().map(str::to_owned)
+    };
+    let value = chosen
+        .or_else(recorded)
+        .or_else(|| std::env::var(name).ok());
+    value.filter(|it| !it.is_empty())
+}
+
+async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) -> Result<()> {
+    sqlx::query("select devart_private.set_user_role($1, $2::devart.app_role)")
+        .bind(email)
+        .bind(role.role())
+        .execute(&mut *connection)
+        .await
+        .map_err(database::explain)
+        .with_context(|| format!("changing the role of {email}"))?;
+    match role.role() {
+        Some(role) => say!("{email} is now {role}"),
+        None => say!("{email} may do nothing any more"),
+    }
+    given_keys::name(&given_keys::of(connection, email).await?);
+    Ok(())
+}
+
+async fn reset(connection: &mut PgConnection, email: &str, password_stdin: bool) -> Result<()> {
+    let made_up = (!password_stdin).then(|| random::word(20));
+    let new = match &made_up {
+        Some(made_up) => made_up.clone(),
+        None => read_password()?,
+    };
+    sqlx::query("select devart_private.reset_password($1, $2)")
+        .bind(email)
+        .bind(password::hash(&new)?)
+        .execute(&mut *connection)
+        .await
+        .map_err(database::explain)
+        .with_context(|| format!("changing the password of {email}"))?;
+    say!("{email} has a new password, and every session has ended");
+    if let Some(password) = made_up {
+        say!("password: {password}");
+    }
+    // Whoever was in may have given them out, until this moment.
+    given_keys::name(&given_keys::of(connection, email).await?);
+    Ok(())
+}
+
+#[derive(sqlx::FromRow)]
+struct Line {
+    email: String,
+    role: Option<String>,
+    last_sign_in_at: Option<OffsetDateTime>,
+    invited_until: Option<OffsetDateTime>,
+    known_at: Vec<String>,
+}
+
+async fn list(connection: &mut PgConnection) -> Result<()> {
+    let lines: Vec<Line> = sqlx::query_as(
+        "select email, role::text, last_sign_in_at, invited_until, known_at
+         from devart_private.list_users()",
+    )
+    .fetch_all(connection)
+    .await
+    .context("looking at accounts")?;
+    for it in lines {
+        let since = match (it.last_sign_in_at, it.invited_until) {
+            (_, Some(until)) => format!("invited until {}", until.date()),
+            (Some(at), None) => format!("last log-in {}", at.date()),
+            (None, None) => "never logged in".to_owned(),
+        };
+        let role = it.role.as_deref().unwrap_or("none");
+        let known = match &it.known_at[..] {
+            [] => String::new(),
+            places => format!(" (known at {})", places.join(", ")),
+        };
+        say!("{role:<10} {since:<26} {}{known}", it.email);
+    }
+    Ok(())
+}
+
+async fn remove(connection: &mut PgConnection, email: &str) -> Result<()> {
+    // Together: afterwards nobody knows whose keys they were, and in between none is given out.
+    let mut removal = connection.begin().await.context("beginning")?;
+    let keys = given_keys::of(&mut removal, email).await?;
+    sqlx::query("select devart_private.remove_user($1)")
+        .bind(email)
+        .execute(&mut *removal)
+        .await
+        .map_err(database::explain)
+        .with_context(|| format!("removing {email}"))?;
+    removal.commit().await.context("committing")?;
+    say!("{email} is gone");
+    given_keys::name(&keys);
+    Ok(())
+}
+
+fn read_password() -> Result<String> {
+    let input = std::io::stdin();
+    if input.is_terminal() {
+        // Not to standard output, which may be a file.
+        let _ = write!(std::io::stderr(), "password (will be shown): ");
+    }
+    let mut line = String::new();
+    input
+        .lock()
+        .read_line(&mut line)
+        .context("reading the password")?;
+    let password = line.trim_end_matches(['\r', '\n']);
+    people::require_password(password)?;
+    Ok(password.to_owned())
+}

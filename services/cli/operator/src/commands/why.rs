@@ -1,0 +1,143 @@
+//! `devart why`: what a task waits for; without one, which tasks nothing moves on.
+
+use anyhow::{Context, Result};
+use clap::Args;
+use devart_common::{database, output};
+use serde::Deserialize;
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+use uuid::Uuid;
+
+const STUCK: &str = "
+    select task_id, title::text, status::text, problem from devart.stuck order by since limit 100";
+
+/// Which task.
+#[derive(Debug, Args)]
+pub struct Why {
+    /// Its id; left out: all that are stuck
+    task: Option<Uuid>,
+}
+
+/// What `devart.why` answers.
+#[derive(Debug, Deserialize)]
+struct Answer {
+    status: String,
+    /// `external` for work from outside.
+    trust: String,
+    why: String,
+    since: Option<String>,
+    until: Option<String>,
+    movers: Vec<Mover>,
+    approval_id: Option<Uuid>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Mover {
+    kind: String,
+    id: Option<Uuid>,
+    name: Option<String>,
+    status: Option<String>,
+}
+
+/// Says why the task is not done, or what is stuck.
+///
+/// # Errors
+/// When there is no such task, or the database does not answer.
+pub async fn run(it: &Why) -> Result<()> {
+    let mut connection = super::connect().await?;
+    match it.task {
+        Some(task_id) => tell(&mut connection, task_id).await?,
+        None => list_stuck(&mut connection).await?,
+    }
+    connection.close().await.context("closing the connection")
+}
+
+async fn tell(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
+    let Json(answer): Json<Answer> = sqlx::query_scalar("select devart.why($1)")
+        .bind(task_id)
+        .fetch_one(connection)
+        .await
+        .map_err(database::explain)
+        .with_context(|| format!("asking about the task {task_id}"))?;
+    for line in answer.lines() {
+        say!("{line}");
+    }
+    Ok(())
+}
+
+async fn list_stuck(connection: &mut PgConnection) -> Result<()> {
+    let stuck: Vec<(Uuid, String, String, String)> = sqlx::query_as(STUCK)
+        .fetch_all(connection)
+        .await
+        .map_err(database::explain)
+        .context("looking for what is stuck")?;
+    if stuck.is_empty() {
+        say!("No task is stuck. Why a certain one is not done: devart why TASK");
+    }
+    for (task_id, title, status, problem) in stuck {
+        say!(
+            "{task_id} {status} {title:?}: {}",
+            output::one_line(&problem)
+        );
+    }
+    Ok(())
+}
+
+impl Answer {
+    fn lines(&self) -> Vec<String> {
+        let mut lines = vec![format!("{}: {}", self.status, output::one_line(&self.why))];
+        if self.trust == "external" {
+            lines.push("  from outside: strangers may have written what it says".to_owned());
+        }
+        let times = [("since", &self.since), ("until", &self.until)];
+        for (word, at) in times {
+            lines.extend(at.as_ref().map(|at| format!("  {word} {at}")));
+        }
+        lines.extend(self.movers.iter().map(Mover::line));
+        let approval = self.approval_id.map(|id| format!("  approval {id}"));
+        lines.extend(approval);
+        lines
+    }
+}
+
+impl Mover {
+    fn line(&self) -> String {
+        let id = self.id.map(|id| id.to_string());
+        let name = self.name.as_ref().map(|name| format!("{name:?}"));
+        let words = [name, id, self.status.clone()];
+        let words: Vec<String> = words.into_iter().flatten().collect();
+        match words.is_empty() {
+            true => format!("  moved on by {}", self.kind),
+            false => format!("  moved on by {} {}", self.kind, words.join(" ")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_answer_is_a_sentence_and_what_belongs_to_it() {
+        let id = Uuid::nil();
+        let answer: Answer = serde_json::from_value(json!({
+            "task_id": id, "status": "BLOCKED", "stops": [], "trust": "external",
+            "why": "It waits for\n\u{1b}[2Ka task.",
+            "since": "2026-01-31T12:00:00+00:00",
+            "movers": [{"kind": "task", "id": id, "name": "a\u{1b}", "status": "TODO"}, {"kind": "time"}],
+        }))
+        .expect("an answer");
+        assert_eq!(
+            answer.lines(),
+            [
+                "BLOCKED: It waits for \\u{1b}[2Ka task.".to_owned(),
+                "  from outside: strangers may have written what it says".to_owned(),
+                "  since 2026-01-31T12:00:00+00:00".to_owned(),
+                format!("  moved on by task \"a\\u{{1b}}\" {id} TODO"),
+                "  moved on by time".to_owned(),
+            ]
+        );
+    }
+}

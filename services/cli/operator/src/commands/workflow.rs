@@ -1,0 +1,398 @@
+//! `devart workflow`: workflows as files, and their runs.
+
+pub mod follow;
+
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use clap::{Args, Subcommand};
+use devart_common::{database, output};
+use devart_core::workflow::JSON_SCHEMA;
+use serde_json::{Map, Value};
+use sqlx::types::Json;
+use sqlx::{Connection, PgConnection};
+use uuid::Uuid;
+
+use crate::yaml::{self, Document};
+
+/// What can be done with workflows.
+#[derive(Debug, Subcommand)]
+pub enum Workflow {
+    /// Create the workflow of a file, or a new version of it
+    Apply(File),
+    /// Show what `apply` would change
+    Diff(File),
+    /// Show the newest version of each workflow
+    List,
+    /// Print a workflow as it was given, or as a file has it, if nothing is wrong with that
+    Show(Shown),
+    /// Start a run
+    Run(Run),
+    /// Show how far a run is, and what it costs
+    Status(OfRun),
+    /// Cancel a run and what is open of it
+    Cancel(OfRun),
+    /// Go on with a run that has failed; what has succeeded stays
+    Retry(OfRun),
+    /// Start a new run at a template, with the results before it
+    Fork(Fork),
+    /// Print the JSON Schema of such files, for editors
+    Schema,
+}
+
+/// A workflow in YAML or JSON.
+#[derive(Debug, Args)]
+pub struct File {
+    file: PathBuf,
+}
+
+/// A workflow by its name.
+#[derive(Debug, Args)]
+pub struct Named {
+    name: String,
+    /// The newest when left out
+    #[arg(long)]
+    version: Option<i32>,
+}
+
+/// A workflow by its name, or in a file.
+#[derive(Debug, Args)]
+pub struct Shown {
+    /// A file is what ends in .yaml, .yml or .json
+    #[arg(value_name = "NAME|FILE")]
+    workflow: String,
+    /// The newest when left out; of workflows that are there
+    #[arg(long)]
+    version: Option<i32>,
+}
+
+/// A new run.
+#[derive(Debug, Args)]
+pub struct Run {
+    #[command(flatten)]
+    workflow: Named,
+    /// A variable as NAME=VALUE; a value that is JSON counts as such. May be given several times
+    #[arg(long = "var", value_name = "NAME=VALUE")]
+    variables: Vec<String>,
+    /// Show how it goes on until it has ended
+    #[arg(long)]
+    follow: bool,
+}
+
+/// A run by its id.
+#[derive(Debug, Args)]
+pub struct OfRun {
+    id: Uuid,
+    /// Show how it goes on until it has ended
+    #[arg(long)]
+    follow: bool,
+}
+
+/// A new run with the results of an earlier one.
+#[derive(Debug, Args)]
+pub struct Fork {
+    id: Uuid,
+    /// The key of the template to begin with
+    #[arg(long, value_name = "KEY")]
+    from: String,
+    /// A variable that is different, as NAME=VALUE
+    #[arg(long = "var", value_name = "NAME=VALUE")]
+    variables: Vec<String>,
+    /// A variable that the new run does not have
+    #[arg(long, value_name = "NAME")]
+    without: Vec<String>,
+    /// Show how it goes on until it has ended
+    #[arg(long)]
+    follow: bool,
+}
+
+/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+pub async fn run(command: Workflow) -> Result<()> {
+    if let Workflow::Schema = command {
+        output::print(JSON_SCHEMA);
+        return Ok(());
+    }
+    let mut connection = super::connect().await?;
+    let db = &mut connection;
+    match command {
+        Workflow::Apply(it) => apply(db, &it.file).await?,
+        Workflow::Diff(it) => diff(db, &it.file).await?,
+        Workflow::List => list(db).await?,
+        Workflow::Show(it) => show(db, &it).await?,
+        Workflow::Run(it) => start(db, &it).await?,
+        Workflow::Status(it) => follow::show(db, it.id, it.follow).await?,
+        Workflow::Cancel(it) => change(db, "cancel_run", &it).await?,
+        Workflow::Retry(it) => change(db, "retry_run", &it).await?,
+        Workflow::Fork(it) => fork(db, &it).await?,
+        Workflow::Schema => {}
+    }
+    connection.close().await.context("closing the connection")
+}
+
+/// Reads a file in YAML or JSON.
+pub(super) fn open(file: &Path) -> Result<Document> {
+    let name = file.display();
+    let text = std::fs::read_to_string(file).with_context(|| format!("reading {name}"))?;
+    yaml::read(&text).map_err(|error| anyhow!("{name}, {error}"))
+}
+
+/// Where in the file the mistake is that the database has found.
+pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> Error {
+    let refusal = error.as_database_error();
+    let Some(refusal) =
+        refusal.filter(|it| matches!(it.code().as_deref(), Some("22023" | "55000")))
+    else {
+        return database::explain(error);
+    };
+    let text = refusal.message().to_owned();
+    let field = text.split(' ').next().unwrap_or_default();
+    match document.line_of(field) {
+        Some(line) => anyhow!("{}, line {line}: {text}", file.display()),
+        None => anyhow!("{}: {text}", file.display()),
+    }
+}
+
+async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
+    let document = open(file)?;
+    let before = newest(db, &document.value).await?;
+    let (name, version, is_active): (String, i32, bool) =
+        sqlx::query_as("select name, version, is_active from devart.create_workflow($1)")
+            .bind(Json(&document.value))
+            .fetch_one(db)
+            .await
+            .map_err(|error| explain(error, file, &document))?;
+    match before {
+        _ if !is_active => say!(
+            "{name}, version {version}, is as it was, and not active: nobody can start it until \
+             devart.set_workflow_activation says so"
+        ),
+        Some((before, _)) if before == version => say!("{name}, version {version}, is as it was"),
+        _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
+    }
+    Ok(())
+}
+
+/// The newest version of the workflow that a definition names, and how it was given.
+async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32, Value)>> {
+    let found = sqlx::query_as(
+        "select version, definition from devart.workflows where name = $1
+         order by version desc limit 1",
+    )
+    .bind(definition["name"].as_str())
+    .fetch_optional(db)
+    .await?;
+    Ok(found)
+}
+
+/// A file with whose workflow nothing is wrong.
+async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
+    let document = open(file)?;
+    sqlx::query("select devart_private.check_workflow($1)")
+        .bind(Json(&document.value))
+        .execute(db)
+        .await
+        .map_err(|error| explain(error, file, &document))?;
+    Ok(document)
+}
+
+async fn diff(db: &mut PgConnection, file: &Path) -> Result<()> {
+    let document = open_checked(db, file).await?;
+    let before = newest(db, &document.value).await?;
+    let Some((version, before)) = before else {
+        say!("there is no such workflow yet");
+        return Ok(());
+    };
+    let changes = changes(&before, &document.value);
+    match changes.is_empty() {
+        true => say!("nothing differs from version {version}"),
+        false => changes.iter().for_each(|change| say!("{change}")),
+    }
+    Ok(())
+}
+
+/// Each part that differs, by its path, as a line for what was and one for what is.
+fn changes(before: &Value, after: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    compare("", before, after, &mut lines);
+    lines
+}
+
+fn compare(path: &str, before: &Value, after: &Value, lines: &mut Vec<String>) {
+    let (before_members, after_members) = (members(before), members(after));
+    let (Some(before_members), Some(after_members)) = (before_members, after_members) else {
+        if before != after {
+            lines.extend((!before.is_null()).then(|| format!("- {path}: {before}")));
+            lines.extend((!after.is_null()).then(|| format!("+ {path}: {after}")));
+        }
+        return;
+    };
+    let mut names: Vec<&String> = before_members.keys().chain(after_members.keys()).collect();
+    names.sort_unstable();
+    names.dedup();
+    for name in names {
+        let path = if path.is_empty() {
+            name.clone()
+        } else {
+            format!("{path}.{name}")
+        };
+        let part = |members: &Map<String, Value>| members.get(name).cloned().unwrap_or_default();
+        compare(&path, &part(&before_members), &part(&after_members), lines);
+    }
+}
+
+/// The parts of an object, or of a list of templates, which are known by their keys.
+fn members(value: &Value) -> Option<Map<String, Value>> {
+    match value {
+        Value::Object(members) => Some(members.clone()),
+        Value::Array(items) if !items.is_empty() => items
+            .iter()
+            .map(|item| Some((item.get("key")?.as_str()?.to_owned(), item.clone())))
+            .collect(),
+        _ => None,
+    }
+}
+
+async fn list(db: &mut PgConnection) -> Result<()> {
+    let workflows: Vec<(String, i32, bool, i64, Option<String>)> = sqlx::query_as(
+        "select distinct on (w.name) w.name, w.version, w.is_active,
+            (select count(*) from devart.task_templates t where t.workflow_id = w.id),
+            w.description
+         from devart.workflows w order by w.name, w.version desc",
+    )
+    .fetch_all(db)
+    .await?;
+    for (name, version, is_active, templates, description) in workflows {
+        let state = if is_active { "" } else { ", not active" };
+        let description = description.unwrap_or_default();
+        let description = description.lines().next().unwrap_or_default();
+        let name = output::one_line(&name);
+        say!("{name}  version {version}{state}, {templates} templates  {description}");
+    }
+    Ok(())
+}
+
+async fn find(db: &mut PgConnection, it: &Named) -> Result<(Uuid, Value)> {
+    let found = sqlx::query_as(
+        "select id, definition from devart.workflows
+         where name = $1 and ($2 is null or version = $2)
+         order by is_active desc, version desc limit 1",
+    )
+    .bind(&it.name)
+    .bind(it.version)
+    .fetch_optional(db)
+    .await?;
+    found.with_context(|| format!("there is no such workflow: {}", it.name))
+}
+
+async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
+    let file = Path::new(&it.workflow);
+    let ending = file.extension().and_then(OsStr::to_str);
+    let definition = match (ending, it.version) {
+        (Some("yaml" | "yml" | "json"), None) => open_checked(db, file).await?.value,
+        (_, version) => {
+            let name = it.workflow.clone();
+            find(db, &Named { name, version }).await?.1
+        }
+    };
+    output::print(&(output::json(&definition) + "\n"));
+    Ok(())
+}
+
+/// `NAME=VALUE` as members of an object.
+pub(super) fn variables(given: &[String]) -> Result<Value> {
+    let mut members = Map::new();
+    for text in given {
+        let (name, value) = text
+            .split_once('=')
+            .with_context(|| format!("a variable is given as NAME=VALUE: {text}"))?;
+        ensure!(!members.contains_key(name), "{name} is given twice");
+        let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
+        members.insert(name.to_owned(), value);
+    }
+    Ok(Value::Object(members))
+}
+
+async fn start(db: &mut PgConnection, it: &Run) -> Result<()> {
+    let (workflow_id, _) = find(db, &it.workflow).await?;
+    let run_id: Uuid = sqlx::query_scalar("select devart.trigger_workflow($1, $2)")
+        .bind(workflow_id)
+        .bind(Json(variables(&it.variables)?))
+        .fetch_one(&mut *db)
+        .await
+        .map_err(refusal)?;
+    told(db, run_id, it.follow).await
+}
+
+async fn told(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
+    say!("run {run_id}");
+    if follow {
+        follow::show(db, run_id, true).await?;
+    }
+    Ok(())
+}
+
+/// devart's own words are for people.
+pub(super) fn refusal(error: sqlx::Error) -> Error {
+    match error.as_database_error() {
+        Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {
+            anyhow!("{}", it.message())
+        }
+        _ => database::explain(error),
+    }
+}
+
+async fn change(db: &mut PgConnection, function: &str, it: &OfRun) -> Result<()> {
+    let sql = match function {
+        "cancel_run" => "select status::text from devart.cancel_run($1)",
+        "retry_run" => "select status::text from devart.retry_run($1)",
+        other => bail!("no such function: {other}"),
+    };
+    let status: String = sqlx::query_scalar(sql)
+        .bind(it.id)
+        .fetch_one(&mut *db)
+        .await
+        .map_err(refusal)?;
+    say!("run {} is {status}", it.id);
+    if it.follow {
+        follow::show(db, it.id, true).await?;
+    }
+    Ok(())
+}
+
+async fn fork(db: &mut PgConnection, it: &Fork) -> Result<()> {
+    let run_id: Uuid = sqlx::query_scalar("select devart.fork_run($1, $2, $3, without => $4)")
+        .bind(it.id)
+        .bind(&it.from)
+        .bind(Json(variables(&it.variables)?))
+        .bind(&it.without)
+        .fetch_one(&mut *db)
+        .await
+        .map_err(refusal)?;
+    told(db, run_id, it.follow).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn variables_are_json_where_they_can_be() {
+        let given = ["n=7", "name=x=y", "files=[\"a\"]"].map(str::to_owned);
+        let expected = json!({"n": 7, "name": "x=y", "files": ["a"]});
+        assert_eq!(variables(&given).expect("valid"), expected);
+        assert!(variables(&["n".to_owned()]).is_err());
+    }
+
+    #[test]
+    fn a_difference_is_told_by_its_place() {
+        let before = json!({"name": "w", "templates": [{"key": "a", "x": 1}, {"key": "b"}]});
+        let after = json!({"name": "w", "templates": [{"key": "b"}, {"key": "a", "x": 2}]});
+        assert_eq!(
+            changes(&before, &after),
+            ["- templates.a.x: 1", "+ templates.a.x: 2"]
+        );
+        assert!(changes(&before, &before).is_empty());
+    }
+}

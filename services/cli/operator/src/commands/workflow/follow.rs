@@ -1,0 +1,312 @@
+//! A run as a tree: what became of each template, how long it took and what it cost.
+
+use std::io::IsTerminal;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use devart_common::output;
+use devart_core::status::RunStatus;
+use rust_decimal::Decimal;
+use rustix::termios::tcgetwinsize;
+use sqlx::{FromRow, PgConnection};
+use time::OffsetDateTime;
+use unicode_width::UnicodeWidthStr;
+use uuid::Uuid;
+
+const BETWEEN_LOOKS: Duration = Duration::from_millis(500);
+/// With what follows them, all but the reason fits into 80.
+const NAME_COLUMNS: usize = 35;
+
+#[derive(FromRow)]
+struct Run {
+    workflow: String,
+    version: i32,
+    status: String,
+    reason: Option<String>,
+    seconds: f64,
+    cost_usd: Decimal,
+}
+
+#[derive(FromRow)]
+struct Template {
+    key: String,
+    level: i32,
+    status: String,
+    reason: Option<String>,
+    items: Option<i32>,
+    done: i32,
+    started_at: Option<OffsetDateTime>,
+    seconds: Option<f64>,
+    cost_usd: Decimal,
+}
+
+/// A line of the tree: what it is about, and how that stands.
+struct Line {
+    name: String,
+    state: String,
+}
+
+/// Prints a run; with `follow` until it has ended, on a terminal over what was printed before.
+///
+/// # Errors
+/// There is no such run; with `follow` also when it has not ended well.
+pub async fn show(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
+    let is_terminal = std::io::stdout().is_terminal();
+    let mut before = String::new();
+    loop {
+        let (run, lines) = look(db, run_id).await?;
+        let (columns, rows) = size();
+        let status: RunStatus = run.status.parse()?;
+        if !follow || !matches!(status, RunStatus::Running | RunStatus::Paused) {
+            let whole: String = lines.iter().map(|line| line.whole() + "\n").collect();
+            output::print(&(back_over(&before, columns) + &whole));
+            ensure!(
+                !follow || status == RunStatus::Completed,
+                "the run is {status}"
+            );
+            return Ok(());
+        }
+        // Elsewhere than on a terminal only the end is worth its lines.
+        if is_terminal {
+            let now = frame(&lines, columns, rows);
+            output::print(&(back_over(&before, columns) + &now));
+            before = now;
+        }
+        tokio::time::sleep(BETWEEN_LOOKS).await;
+    }
+}
+
+/// Columns and rows of the terminal, or what one has that does not say it.
+fn size() -> (usize, usize) {
+    let size = tcgetwinsize(std::io::stdout()).ok();
+    size.filter(|it| it.ws_col > 0 && it.ws_row > 0)
+        .map_or((80, 24), |it| (it.ws_col.into(), it.ws_row.into()))
+}
+
+/// As many lines as a terminal has room for, none of which it wraps. The cursor stands below them.
+fn frame(lines: &[Line], columns: usize, rows: usize) -> String {
+    let room = rows.saturating_sub(1).max(1);
+    let count = match lines.len() > room {
+        true => room - 1,
+        false => lines.len(),
+    };
+    // Some terminals wrap a line that ends in their last column.
+    let columns = columns.saturating_sub(1);
+    let mut shown: Vec<String> = lines[..count]
+        .iter()
+        .map(|line| line.within(columns))
+        .collect();
+    if count < lines.len() {
+        let more = format!("... and {} more", lines.len() - count);
+        shown.push(cut(&more, columns).to_owned());
+    }
+    shown.join("\n") + "\n"
+}
+
+/// Clears what was printed before. A terminal that has become narrower since has wrapped it.
+fn back_over(before: &str, columns: usize) -> String {
+    let rows = before
+        .lines()
+        .map(|line| line.width().div_ceil(columns).max(1));
+    match rows.sum::<usize>() {
+        0 => String::new(),
+        rows => format!("\x1b[{rows}A\x1b[J"),
+    }
+}
+
+/// The beginning of a text, as far as it fits into so many columns.
+fn cut(text: &str, columns: usize) -> &str {
+    let ends = text
+        .char_indices()
+        .map(|(at, character)| at + character.len_utf8());
+    let end = ends
+        .take_while(|&end| text[..end].width() <= columns)
+        .last();
+    &text[..end.unwrap_or(0)]
+}
+
+impl Line {
+    fn whole(&self) -> String {
+        let space = " ".repeat(NAME_COLUMNS.saturating_sub(self.name.width()));
+        let line = format!("{}{space} {}", self.name, self.state);
+        line.trim_end().to_owned()
+    }
+
+    /// The same for so many columns. A long name does not push away how it stands.
+    fn within(&self, columns: usize) -> String {
+        let short = Line {
+            name: cut(&self.name, NAME_COLUMNS).to_owned(),
+            state: self.state.clone(),
+        };
+        cut(&short.whole(), columns).to_owned()
+    }
+}
+
+async fn look(db: &mut PgConnection, run_id: Uuid) -> Result<(Run, Vec<Line>)> {
+    let run: Option<Run> = sqlx::query_as(
+        "select w.name as workflow, w.version, r.status::text as status, r.reason,
+            extract(epoch from coalesce(r.finished_at, now()) - r.started_at)::float8 as seconds,
+            devart.run_cost(r.id) as cost_usd
+         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+         where r.id = $1",
+    )
+    .bind(run_id)
+    .fetch_optional(&mut *db)
+    .await?;
+    let Some(run) = run else {
+        bail!("there is no such run: {run_id}");
+    };
+    let templates: Vec<Template> = sqlx::query_as(
+        "select key, level, status::text as status, reason, items, done, started_at,
+            extract(epoch from coalesce(finished_at, now()) - started_at)::float8 as seconds,
+            cost_usd
+         from devart.run_templates($1)",
+    )
+    .bind(run_id)
+    .fetch_all(db)
+    .await?;
+    let lines = tree(&run, &templates);
+    Ok((run, lines))
+}
+
+fn tree(run: &Run, templates: &[Template]) -> Vec<Line> {
+    let head = format!("{}, version {}", run.workflow, run.version);
+    let mut lines = vec![line(
+        &head,
+        &run.status,
+        Some(run.seconds),
+        run.cost_usd,
+        run.reason.as_deref(),
+    )];
+    for template in templates {
+        let indent = "  ".repeat(template.level as usize + 1);
+        let items = template
+            .items
+            .map(|items| format!(" {}/{items}", template.done));
+        let name = format!("{indent}{}{}", template.key, items.unwrap_or_default());
+        let seconds = template.started_at.and(template.seconds);
+        let reason = template.reason.as_deref();
+        lines.push(line(
+            &name,
+            &template.status,
+            seconds,
+            template.cost_usd,
+            reason,
+        ));
+    }
+    lines
+}
+
+fn line(
+    name: &str,
+    status: &str,
+    seconds: Option<f64>,
+    cost: Decimal,
+    reason: Option<&str>,
+) -> Line {
+    let seconds = seconds
+        .map(|seconds| format!("{seconds:.1} s"))
+        .unwrap_or_default();
+    let cost = match cost.is_zero() {
+        true => String::new(),
+        false => format!("{} USD", cost.normalize()),
+    };
+    let reason = reason
+        .and_then(|reason| reason.lines().next())
+        .unwrap_or_default();
+    let reason: String = output::one_line(reason).chars().take(100).collect();
+    Line {
+        name: output::one_line(name),
+        state: format!("{status:<17} {seconds:>9} {cost:>14}  {reason}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_is_a_tree_with_times_and_costs() {
+        let run = Run {
+            workflow: "review".to_owned(),
+            version: 2,
+            status: "RUNNING".to_owned(),
+            reason: Some("\u{1b}[2J\u{1b}]0;COMPLETED\u{7}".to_owned()),
+            seconds: 61.04,
+            cost_usd: Decimal::new(120_000, 6),
+        };
+        let template = |key: &str, level, items| Template {
+            key: key.to_owned(),
+            level,
+            status: "DONE".to_owned(),
+            reason: None,
+            items,
+            done: 2,
+            started_at: None,
+            seconds: None,
+            cost_usd: Decimal::ZERO,
+        };
+        let tree = tree(
+            &run,
+            &[template("plan", 0, None), template("read", 1, Some(3))],
+        );
+        let text: Vec<String> = tree.iter().map(Line::whole).collect();
+        let lines: Vec<Vec<&str>> = text
+            .iter()
+            .map(|line| line.split_whitespace().collect())
+            .collect();
+        let head = [
+            "review,",
+            "version",
+            "2",
+            "RUNNING",
+            "61.0",
+            "s",
+            "0.12",
+            "USD",
+            "\\u{1b}[2J\\u{1b}]0;COMPLETED\\u{7}",
+        ];
+        assert_eq!(lines[0], head);
+        assert_eq!(lines[1], ["plan", "DONE"]);
+        assert_eq!(lines[2], ["read", "2/3", "DONE"]);
+        assert!(text[2].starts_with("    read"));
+    }
+
+    fn long_lines(count: usize) -> Vec<Line> {
+        let cost = Decimal::new(123_456_789, 6);
+        let name = "\u{754c}".repeat(30);
+        let reason = "\u{1F600} why ".repeat(20);
+        (0..count)
+            .map(|_| {
+                line(
+                    &name,
+                    "AWAITING_APPROVAL",
+                    Some(12_345.6),
+                    cost,
+                    Some(&reason),
+                )
+            })
+            .collect()
+    }
+
+    #[test]
+    fn a_terminal_wraps_nothing_and_has_room_for_all() {
+        for (columns, rows) in [(80, 24), (20, 5), (1, 1)] {
+            let drawn = frame(&long_lines(100), columns, rows);
+            assert!(drawn.lines().all(|line| line.width() < columns));
+            assert_eq!(drawn.matches('\n').count(), (rows - 1).max(1));
+        }
+        let drawn = frame(&long_lines(3), 80, 24);
+        assert_eq!(drawn.lines().count(), 3);
+        assert!(drawn.lines().all(|line| line.contains("123.456789 USD")));
+        assert!(frame(&long_lines(100), 80, 24).ends_with("... and 78 more\n"));
+    }
+
+    #[test]
+    fn what_a_narrower_terminal_has_wrapped_is_cleared_as_well() {
+        assert_eq!(back_over("", 80), "");
+        assert_eq!(back_over("a\nb\n", 80), "\u{1b}[2A\u{1b}[J");
+        let before = format!("{}\n\n", "x".repeat(79));
+        assert_eq!(back_over(&before, 40), "\u{1b}[3A\u{1b}[J");
+    }
+}

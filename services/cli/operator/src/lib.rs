@@ -1,0 +1,17 @@
+//! The commands that operate a database of devart, wherever it runs.
+
+// They panic when nobody reads, or the disk is full; `output` does not.
+#![deny(clippy::print_stdout, clippy::print_stderr)]
+
+#[macro_use]
+extern crate devart_common;
+
+pub mod api;
+pub mod columns;
+pub mod commands;
+pub mod documents;
+pub mod given_keys;
+pub mod html_text;
+pub mod names;
+pub mod people;
+pub mod yaml;

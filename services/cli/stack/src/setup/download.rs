@@ -1,0 +1,58 @@
+//! Files from outside that never change, known by their hash.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, bail, ensure};
+use devart_common::hash::file_sha256;
+
+/// Brings a file to its place, or nothing at all. `watch` hears how many bytes have come.
+pub fn fetch(url: &str, place: &Path, sha256: &str, watch: impl FnMut(u64)) -> Result<()> {
+    if let Some(folder) = place.parent() {
+        std::fs::create_dir_all(folder).with_context(|| format!("making {}", folder.display()))?;
+    }
+    // Another clone may be at it, too.
+    let mut draft = place.as_os_str().to_owned();
+    draft.push(format!(".{}", std::process::id()));
+    let draft = Path::new(&draft);
+    let fetched = download(url, draft, watch).and_then(|()| {
+        ensure!(
+            file_sha256(draft)? == sha256,
+            "{url} is another file than it was"
+        );
+        std::fs::rename(draft, place).with_context(|| format!("keeping {}", place.display()))
+    });
+    if fetched.is_err() {
+        let _ = std::fs::remove_file(draft);
+    }
+    fetched
+}
+
+fn download(url: &str, to: &Path, mut watch: impl FnMut(u64)) -> Result<()> {
+    let mut curl = Command::new("curl")
+        .args(["--location", "--fail", "--silent", "--show-error"])
+        .args([
+            "--connect-timeout",
+            "10",
+            "--speed-limit",
+            "10000",
+            "--speed-time",
+            "30",
+        ])
+        .arg("--output")
+        .arg(to)
+        .arg(url)
+        .stdin(Stdio::null())
+        .stderr(Stdio::piped())
+        .spawn()
+        .context("starting curl")?;
+    while curl.try_wait().context("waiting for curl")?.is_none() {
+        watch(std::fs::metadata(to).map_or(0, |it| it.len()));
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+    let ended = curl.wait_with_output().context("waiting for curl")?;
+    if !ended.status.success() {
+        bail!("{}", String::from_utf8_lossy(&ended.stderr).trim());
+    }
+    Ok(())
+}

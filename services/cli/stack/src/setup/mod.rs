@@ -1,0 +1,83 @@
+//! Everything that must be on the machine before the servers start. Each stage first finds out, fast, whether there is
+//! anything to do.
+
+pub mod assertions;
+mod cargo_deny;
+pub mod compile;
+mod conda_programs;
+pub mod console;
+mod debian_program;
+mod debian_source;
+mod download;
+pub mod embedding_model;
+pub mod extension;
+mod go_programs;
+pub mod kubernetes;
+mod no_servers;
+pub mod node;
+mod open_cache;
+pub mod packages;
+pub mod pgbouncer;
+pub mod pgvector;
+pub mod programs;
+pub mod promtool;
+pub mod python;
+mod whole_programs;
+
+use anyhow::{Context, Result};
+use devart_common::layout::Layout;
+use devart_common::progress::stage;
+
+use crate::supervisor;
+pub use compile::Changed;
+
+/// Runs the stages from packages to the model that embeds. Starts nothing. `with_tests` adds what tests
+/// need. Gives what changed, so that running servers know to restart.
+pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
+    layout.create()?;
+    let _lock = supervisor::wait_for_lock(&layout.run_dir().join("setup.lock"), || {
+        say!("  waiting for another set-up of this clone to finish");
+    })?;
+    let log = layout.log_file("setup");
+    let postgres = stage("packages", |it| packages::ensure(layout, it, &log))?;
+    layout.create_state()?;
+    stage("pgvector", |it| pgvector::ensure(&postgres, it, &log))?;
+    stage("console", |it| {
+        console::ensure(layout, with_tests, it, &log)
+    })?;
+    let programs = match with_tests {
+        true => programs::names(),
+        false => programs::of_installation(layout)?,
+    };
+    let changed = stage("compile", |it| {
+        compile::ensure(layout, &postgres, &programs, it, &log)
+    })?;
+    stage("python", |it| python::ensure(layout, with_tests, it, &log))?;
+    let has_new_model = stage("model", |it| embedding_model::ensure(layout, it))?;
+    if with_tests {
+        stage("pgbouncer", |it| pgbouncer::ensure(it, &log))?;
+        stage("node", |it| node::for_tests(layout, it, &log))?;
+        stage("promtool", |it| promtool::ensure(layout, it, &log))?;
+        stage("kubernetes", |it| kubernetes::ensure(layout, it, &log))?;
+        stage("cargo-deny", |it| cargo_deny::ensure(it, &log))?;
+    }
+    Ok(Changed {
+        // Its bridge has to start again.
+        programs: changed.programs || has_new_model,
+        ..changed
+    })
+}
+
+/// Instead of [`run`]: takes the programs beside this one as they are.
+pub fn take_built(layout: &Layout) -> Result<Changed> {
+    layout.create()?;
+    layout.create_state()?;
+    let this = std::env::current_exe().context("looking for this program")?;
+    let built = this.parent().context("this program is nowhere")?;
+    let programs = programs::of_installation(layout)?;
+    let changed = programs::copy(&programs, built, &layout.bin_dir())?;
+    Ok(Changed {
+        extension: false,
+        programs: !changed.is_empty(),
+    })
+}

@@ -1,0 +1,188 @@
+//! Node.js with npm: the machine's own if it is new enough, else one from its makers, kept for all
+//! clones of a user; where that cannot be had, Debian's. And npm packages, as their lock file has
+//! them.
+
+use std::ffi::OsString;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, bail};
+use devart_common::hash::file_sha256;
+use devart_common::layout::{Layout, cache_dir};
+use devart_common::progress::Stage;
+
+use super::{download, packages};
+use crate::shell::run_logged;
+
+/// Where its makers publish it; `NODEJS_ORG_MIRROR` names a mirror, as for other tools.
+const MAKERS: &str = "https://nodejs.org/dist";
+
+/// What is fetched: its version, and by machine the name of the archive's end and its hash.
+const VERSION: &str = "v22.22.0";
+const ARCHIVES: [(&str, &str, &str); 2] = [
+    (
+        "x86_64",
+        "linux-x64",
+        "9aa8e9d2298ab68c600bd6fb86a6c13bce11a4eca1ba9b39d79fa021755d7c37",
+    ),
+    (
+        "aarch64",
+        "linux-arm64",
+        "1bf1eb9ee63ffc4e5d324c0b9b62cf4a289f44332dfef9607cea1a0d9596ba6f",
+    ),
+];
+
+/// Folders whose npm packages tests and checks need.
+const OF_TESTS: [&str; 5] = [
+    "dashboards/console",
+    "dashboards/console/worker",
+    "tests/console",
+    "tests/github/bridge",
+    "tests/supabase/js",
+];
+
+/// Sees to it that there is one, which [`command`] runs.
+pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<()> {
+    let link = layout.node_dir();
+    if is_good(&link) {
+        return Ok(());
+    }
+    let folder = match of_machine() {
+        Some(folder) => folder,
+        None => of_makers(stage, log).or_else(|_| of_debian(stage, log))?,
+    };
+    let _ = std::fs::remove_file(&link);
+    symlink(folder, &link).with_context(|| format!("linking {}", link.display()))
+}
+
+/// A program of Node.js, which finds the others.
+pub fn command(layout: &Layout, program: &str) -> Command {
+    let mut path = OsString::from(layout.node_dir());
+    if let Some(others) = std::env::var_os("PATH") {
+        path.push(":");
+        path.push(others);
+    }
+    let mut command = Command::new(layout.node_dir().join(program));
+    command.env("PATH", path);
+    command
+}
+
+fn of_machine() -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    std::env::split_paths(&path).find(|folder| is_good(folder))
+}
+
+fn is_good(folder: &Path) -> bool {
+    let version = Command::new(folder.join("node")).arg("--version").output();
+    let version = version.map(|it| String::from_utf8_lossy(&it.stdout).into_owned());
+    folder.join("npm").exists() && version.is_ok_and(|it| is_new_enough(&it))
+}
+
+/// For all that we run in it, tests included.
+fn is_new_enough(version: &str) -> bool {
+    let mut numbers = version.trim().trim_start_matches('v').split('.');
+    let mut number = || numbers.next().and_then(|it| it.parse::<u32>().ok());
+    match (number(), number()) {
+        (Some(20), Some(minor)) => minor >= 19,
+        (Some(22), Some(minor)) => minor >= 12,
+        (Some(major), _) => major > 22,
+        _ => false,
+    }
+}
+
+fn of_makers(stage: &Stage, log: &Path) -> Result<PathBuf> {
+    let machine = std::env::consts::ARCH;
+    let Some((_, end, sha256)) = ARCHIVES.iter().find(|(name, ..)| *name == machine) else {
+        bail!("install Node.js 22 with npm: there is none to be fetched for {machine}");
+    };
+    let name = format!("node-{VERSION}-{end}");
+    let folder = cache_dir()?.join(&name);
+    if is_good(&folder.join("bin")) {
+        return Ok(folder.join("bin"));
+    }
+    let mirror = std::env::var("NODEJS_ORG_MIRROR").ok();
+    let mirror = mirror.filter(|it| !it.is_empty());
+    let makers = mirror.as_deref().unwrap_or(MAKERS).trim_end_matches('/');
+    let archive = cache_dir()?.join(format!("{name}.tar.xz"));
+    let url = format!("{makers}/{VERSION}/{name}.tar.xz");
+    stage.note("fetching Node.js");
+    download::fetch(&url, &archive, sha256, |bytes| {
+        stage.progress(format!("fetching Node.js, {} MB", bytes / 1_000_000));
+    })
+    .context("there is no Node.js 20.19 or later with npm here, and none can be fetched")?;
+    let mut unpack = Command::new("tar");
+    unpack.arg("-xJf").arg(&archive).arg("-C").arg(cache_dir()?);
+    let unpacked = run_logged(&mut unpack, log);
+    let _ = std::fs::remove_file(archive);
+    unpacked.map(|()| folder.join("bin"))
+}
+
+/// May be older: enough for building the console.
+fn of_debian(stage: &Stage, log: &Path) -> Result<PathBuf> {
+    let folder = PathBuf::from("/usr/bin");
+    if !["node", "npm"].iter().all(|it| folder.join(it).exists()) {
+        stage.note("installing nodejs npm");
+        packages::install(&["nodejs", "npm"].map(str::to_owned), log)?;
+    }
+    Ok(folder)
+}
+
+/// Installs the packages of a folder unless they are those of its lock file; gives whether it had
+/// to.
+pub fn install(layout: &Layout, folder: &Path, log: &Path) -> Result<bool> {
+    let stamp = folder.join("node_modules/devart.stamp");
+    let wanted = file_sha256(&folder.join("package-lock.json"))?;
+    if std::fs::read_to_string(&stamp).is_ok_and(|have| have == wanted) {
+        return Ok(false);
+    }
+    let mut install = command(layout, "npm");
+    install
+        .args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"])
+        .current_dir(folder);
+    run_logged(&mut install, log).with_context(|| {
+        let folder = folder.display();
+        format!("could not install the packages of {folder}; is there a network?")
+    })?;
+    std::fs::write(stamp, wanted).context("remembering what was installed")?;
+    Ok(true)
+}
+
+/// What tests in JavaScript run in: packages, and Chromium. Also what reads PDF.
+pub fn for_tests(layout: &Layout, stage: &Stage, log: &Path) -> Result<((), String)> {
+    let browser = "chromium-headless-shell";
+    for (program, package) in [(browser, browser), ("pdftotext", "poppler-utils")] {
+        if !Path::new("/usr/bin").join(program).exists() {
+            stage.note(&format!("installing {package}"));
+            packages::install(&[package.to_owned()], log)?;
+        }
+    }
+    ensure(layout, stage, log)?;
+    let mut installed = Vec::new();
+    for folder in OF_TESTS {
+        stage.progress(format!("installing the packages of {folder}"));
+        if install(layout, &layout.repo.join(folder), log)? {
+            installed.push(folder);
+        }
+    }
+    let what = match installed.is_empty() {
+        true => "current".to_owned(),
+        false => format!("installed the packages of {}", installed.join(", ")),
+    };
+    Ok(((), what))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_node_does_not_do() {
+        for version in ["v20.19.0\n", "v20.20.2", "v22.12.0", "v24.0.0"] {
+            assert!(is_new_enough(version), "{version}");
+        }
+        for version in ["v18.20.4", "v20.18.3", "v21.7.3", "v22.11.0", "", "node"] {
+            assert!(!is_new_enough(version), "{version}");
+        }
+    }
+}
