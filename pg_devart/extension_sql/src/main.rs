@@ -159,6 +159,16 @@ mod tests {
     }
 
     #[test]
+    fn released_scripts_are_unchanged() {
+        let checked = Command::new("sha256sum")
+            .args(["--check", "--strict", "--quiet", "frozen.txt"])
+            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../sql"))
+            .output()
+            .expect("sha256sum runs");
+        assert!(checked.status.success(), "{checked:?}");
+    }
+
+    #[test]
     fn places_in_the_sources_and_order_do_not_matter_and_schemas_come_first() {
         let function = |line: u32, name: &str| {
             format!(

@@ -1,0 +1,1 @@
+-- What 0.4.0 declares otherwise than 0.3.0 did; tests/upgrade/mod.rs compares with a fresh 0.4.0.
