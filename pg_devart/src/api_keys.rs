@@ -1,4 +1,4 @@
-//! API keys of agents and service accounts (docs/access.md, "Keys, tokens and signatures").
+//! API keys of agents and service accounts (docs/operations/access.md, "Credentials").
 
 use devart_core::api_key::{self, Holder};
 use pgrx::prelude::*;

@@ -1,9 +1,9 @@
 //! Who calls: the role that was taken, and the person, service account or agent that the request's
 //! claims name.
 //!
-//! The API, PostgREST and Supabase set both for each transaction (docs/access.md). Functions
-//! that run with their owner's rights still see the caller here, since the outer user is the one
-//! that SET ROLE chose.
+//! The API, PostgREST and Supabase set both for each transaction (docs/operations/access.md).
+//! Functions that run with their owner's rights still see the caller here, since the outer user is
+//! the one that SET ROLE chose.
 
 mod as_devart;
 mod as_person;

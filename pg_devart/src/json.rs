@@ -1,5 +1,5 @@
 //! JSON that somebody gives: refused where it enters when some part of devart could not read it, and
-//! told of where it is already (docs/decisions/readable-json.md).
+//! told of where it is already (docs/design/api.md).
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::json::{JsonProblem, MAX_READABLE_BYTES};

@@ -23,7 +23,7 @@ const places = {
   "/services?tab=budgets": ["No other budgets", "$100.00"],
   "/costs": ["Nothing was spent in this period"],
   "/costs?tab=ledger": ["No charges yet"],
-  "/knowledge": ["No documents yet", "docs/workflows.md"],
+  "/knowledge": ["No documents yet", "docs/guides/workflows.md"],
   "/marketplace": ["Nothing is published yet", "acme/research"],
   "/health?tab=dead": ["No dead letters"],
   "/health?tab=github": ["Nothing came from GitHub yet"],

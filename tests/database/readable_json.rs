@@ -1,5 +1,5 @@
 //! JSON that somebody could not read again is refused at every door, by the same function
-//! (docs/decisions/readable-json.md), before anything is built of it.
+//! (docs/design/api.md), before anything is built of it.
 
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};

@@ -1,4 +1,5 @@
-//! What Supabase's linter and docs/access.md ask of every table, function, policy and view.
+//! What Supabase's linter and docs/operations/access.md ask of every table, function, policy and
+//! view.
 
 use std::collections::BTreeSet;
 

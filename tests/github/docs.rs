@@ -1,4 +1,4 @@
-//! docs/github.md does what it says, with the real bridge and what stands in for GitHub.
+//! docs/guides/github.md does what it says, with the real bridge and what stands in for GitHub.
 
 use anyhow::Result;
 use devart_mocks::github::StandIn;
@@ -9,7 +9,7 @@ use crate::support::github_bridge::GithubBridge;
 use crate::support::{Database, pull_request};
 use crate::workflows::documents;
 
-const DOCUMENT: &str = include_str!("../../docs/github.md");
+const DOCUMENT: &str = include_str!("../../docs/guides/github.md");
 
 /// Where the document finds the stand-in.
 const STAND_IN: &str = "http://127.0.0.1:8097";

@@ -33,7 +33,7 @@ struct Found {
 }
 
 async fn add_documents(db: &Database) -> Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides");
     for file in documents::find(&folder)? {
         if file.parent() != Some(&folder) {
             continue;

@@ -1,4 +1,4 @@
-//! docs/knowledge.md does what it says: a folder is added, and found by every door.
+//! docs/guides/knowledge.md does what it says: a folder is added, and found by every door.
 
 use anyhow::Result;
 
@@ -14,7 +14,7 @@ const FOLDER: &str = "mkdir docs
 async fn a_folder_is_added_and_found_by_every_door() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
-    let document = include_str!("../../docs/knowledge.md");
+    let document = include_str!("../../docs/guides/knowledge.md");
     let told = documents::follow_with(&db, &api, document, FOLDER).await?;
     for expected in [
         "1 new, 0 changed",

@@ -1,4 +1,4 @@
-//! `devart marketplace`, and what docs/marketplace.md says of it.
+//! `devart marketplace`, and what docs/guides/marketplace.md says of it.
 
 use std::fs;
 use std::process::Command;
@@ -114,7 +114,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
 
 #[tokio::test]
 async fn the_document_does_what_it_says() -> Result<()> {
-    let told = documents::follow(include_str!("../../docs/marketplace.md")).await?;
+    let told = documents::follow(include_str!("../../docs/guides/marketplace.md")).await?;
     for expected in [
         "devart workflow run acme/greet",
         "\nrun ",

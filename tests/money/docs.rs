@@ -1,4 +1,4 @@
-//! The blocks of code in docs/money.md run, and answer what they say.
+//! The blocks of code in docs/guides/budgets.md run, and answer what they say.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -11,7 +11,7 @@ use crate::support::api::Api;
 use crate::support::budget::{audit, service};
 use crate::support::documents::blocks;
 
-const DOCUMENT: &str = include_str!("../../docs/money.md");
+const DOCUMENT: &str = include_str!("../../docs/guides/budgets.md");
 
 /// What SQL says is answered: behind a statement, or rows of several columns on lines of their own.
 fn promised(sql: &str) -> Vec<&str> {

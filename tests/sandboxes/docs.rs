@@ -1,5 +1,5 @@
-//! The blocks of code in docs/sandboxes.md run, on this machine's own sandboxes, and print what they
-//! say.
+//! The blocks of code in docs/guides/sandboxes.md run, on this machine's own sandboxes, and print
+//! what they say.
 
 use std::env;
 
@@ -12,7 +12,7 @@ use crate::support::documents::blocks;
 use crate::support::local_runner::LocalRunner;
 use crate::support::{Database, program};
 
-const DOCUMENT: &str = include_str!("../../docs/sandboxes.md");
+const DOCUMENT: &str = include_str!("../../docs/guides/sandboxes.md");
 
 /// What the blocks of Python stand on.
 const BEFORE: &str = "

@@ -1,5 +1,5 @@
 //! Work from outside: what begins there stays marked, whatever is made of it, and only people trust
-//! it (docs/access.md, "Work from outside").
+//! it (docs/operations/access.md, "Untrusted input").
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

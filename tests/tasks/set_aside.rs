@@ -1,5 +1,5 @@
 //! What is inside already and cannot be handed out harms only itself: a claim sets it aside, with
-//! the reason, and goes on (docs/decisions/set-aside-tasks.md).
+//! the reason, and goes on (docs/design/claiming.md).
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

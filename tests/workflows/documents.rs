@@ -12,7 +12,7 @@ use crate::support::api::{Api, WEBHOOK_SECRET};
 use crate::support::run_sql;
 use crate::support::{Database, program};
 
-const DOCUMENT: &str = include_str!("../../docs/workflows.md");
+const DOCUMENT: &str = include_str!("../../docs/guides/workflows.md");
 
 /// Language and text of each block of code.
 fn blocks(document: &str) -> Vec<(&str, &str)> {

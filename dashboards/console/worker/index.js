@@ -1,5 +1,5 @@
 // The console at Cloudflare: serves its files, and passes all that is the API's on to where that is,
-// so that browsers see one address (docs/console.md).
+// so that browsers see one address (docs/guides/console.md).
 
 const OF_API = /^\/(api|auth|realtime|account|config\.json)(\/|$)/;
 

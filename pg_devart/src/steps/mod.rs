@@ -1,5 +1,5 @@
 //! Steps: what an agent saves inside its task, so that its next attempt does not do and pay it again
-//! (docs/steps.md).
+//! (docs/guides/steps.md).
 
 mod begin;
 mod complete;

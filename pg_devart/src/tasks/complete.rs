@@ -50,7 +50,7 @@ statement!(
 
 changes_leased_task! {
     /// Marks the task DONE and keeps `result` (at most 256 KiB, and readable: see
-    /// docs/decisions/readable-json.md). What depended on it may go.
+    /// docs/design/api.md). What depended on it may go.
     ///
     /// Asking again under the same lease is answered the same; the first result stays.
     /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023

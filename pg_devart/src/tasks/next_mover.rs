@@ -1,7 +1,7 @@
 //! Refuses a task that nothing would move on ([`devart_core::next_mover`]).
 //!
 //! This compares columns, which no domain can do; and a check constraint of the table is parsed
-//! again in each claim and completion (docs/decisions/domains.md). So the constraint is a trigger,
+//! again in each claim and completion (docs/design/native-code.md). So the constraint is a trigger,
 //! the one that runs after each change anyway: it sees the row as it is kept, whatever the triggers
 //! of others made of it. Nobody deletes what a task waits for (sql/idempotent/steps/286_next_movers.sql).
 

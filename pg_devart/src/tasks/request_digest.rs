@@ -1,5 +1,5 @@
 //! A task that is inserted under a key remembers what was asked for, as one of `create_task` does
-//! (docs/decisions/request-digest.md).
+//! (docs/design/idempotency.md).
 
 use pgrx::AnyNumeric;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};

@@ -1,5 +1,5 @@
 //! Tasks that cannot be handed out: each fails for itself, with the reason, so that a claim goes on
-//! with the next instead of meeting the same one for ever (docs/decisions/set-aside-tasks.md).
+//! with the next instead of meeting the same one for ever (docs/design/claiming.md).
 
 use pgrx::datum::Uuid;
 use pgrx::prelude::*;

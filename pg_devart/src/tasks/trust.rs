@@ -1,5 +1,5 @@
 //! Work from outside: what a task inherits when it is made, and what an agent that had such work in
-//! hand makes of its other tasks (docs/access.md, "Work from outside").
+//! hand makes of its other tasks (docs/operations/access.md, "Untrusted input").
 
 use std::thread::LocalKey;
 

@@ -1,5 +1,5 @@
 //! Whether a secret is one: whoever can guess it, or read it in a manual, gets in. No program of ours
-//! starts with one that is none (docs/decisions/weak-secrets.md).
+//! starts with one that is none (docs/design/authentication.md).
 
 use std::net::IpAddr;
 

@@ -7,7 +7,7 @@
 --
 -- A batch that costs money is one call, which its hold names. As long as nobody has said what
 -- became of it, the same texts come again together and under the same idempotency key, so that a
--- provider that knows such keys does the work once (docs/decisions/embeddings.md).
+-- provider that knows such keys does the work once (docs/design/knowledge.md).
 --
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().
@@ -399,10 +399,9 @@ drop function if exists devart_private.return_embeddings(
 -- Gives texts back that could not be embedded. is_final: they never can, for this reason; else they
 -- come again, later each time. pause_seconds: nothing that costs money is embedded for so long;
 -- null: one of them is to blame, so they come again at once, with fewer others. is_busy: the
--- provider wants to be left alone, which puts its service off for everybody (docs/money.md, "A
--- provider that asks to wait"). is_open: nobody knows what became of the call, so it is repeated as
--- it was.
--- Errors: 42501 another login.
+-- provider wants to be left alone, which puts its service off for everybody
+-- (docs/guides/budgets.md, "A provider that asks to wait"). is_open: nobody knows what became of
+-- the call, so it is repeated as it was. Errors: 42501 another login.
 create or replace function devart_private.return_embeddings(
     model text, digests bytea[], reason text, is_final boolean,
     pause_seconds float8 default null, is_busy boolean default false, is_open boolean default false

@@ -70,7 +70,7 @@ $$;
 
 -- Publishes a version of a workflow or an agent, for everybody here. manifest: the workflow as
 -- create_workflow takes it; or what an agent can do and needs, and where its program is
--- (docs/marketplace.md). description: of a workflow its own, when left out. With the setting
+-- (docs/guides/marketplace.md). description: of a workflow its own, when left out. With the setting
 -- marketplace_approval it can be installed once somebody else has approved it.
 -- Errors: 22023 naming an argument or the place in the manifest, 23505 there is this version
 -- already, 42501.

@@ -1,6 +1,6 @@
--- Row level security (docs/access.md): one permissive policy per role and action. What people may
--- change, devart.may_write decides by its area, for service accounts too.
--- (select f()) makes Postgres evaluate f once per statement instead of once per row.
+-- Row level security (docs/operations/access.md): one permissive policy per role and action. What
+-- people may change, devart.may_write decides by its area, for service accounts too. (select f())
+-- makes Postgres evaluate f once per statement instead of once per row.
 
 do $$
 declare

@@ -13,7 +13,7 @@ begin
             -- end by mistake.
             ('default_transaction_read_only', 'on'),
             ('statement_timeout', '30s'),
-            -- Why: docs/decisions/grafana-role.md.
+            -- Why: docs/design/authorization.md.
             ('enable_seqscan', 'off'),
             ('max_parallel_workers_per_gather', '0'),
             ('jit', 'off')) d (name, value)

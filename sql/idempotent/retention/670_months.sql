@@ -1,6 +1,6 @@
 -- History and ledger by month: devart.task_events and devart.charges are partitioned by time. Parts
--- are made ahead, and an old one is replaced by what stays of it (docs/operations.md, "Retention";
--- why so: docs/decisions/months.md).
+-- are made ahead, and an old one is replaced by what stays of it (docs/operations/retention.md;
+-- why so: docs/design/maintenance.md).
 --
 -- What stays is read in batches (thin_months), beside traffic. To exchange parts wants the whole
 -- table for a moment, and so is a transaction of its own (change_months).

@@ -1,5 +1,5 @@
 -- Retention: what has ended goes after the time that the settings retention_days_* say, in bounded
--- batches (docs/operations.md, "Retention"). Failures stay, and so does what they, or anything that
+-- batches (docs/operations/retention.md). Failures stay, and so does what they, or anything that
 -- is open, may still read; and what has money set aside.
 
 -- What ended before this may go.

@@ -1,7 +1,7 @@
 -- What time causes. maintain() may be called from anywhere, at any rate: one caller at a time
 -- works, the others return at once, and each step is bounded, by rows and by time.
 --
--- Each step that locks anything is a transaction of its own (docs/decisions/maintenance.md), and
+-- Each step that locks anything is a transaction of its own (docs/design/maintenance.md), and
 -- keeps to the lock order for itself.
 
 -- Lets these tasks go, which wait for nothing any more.

@@ -1,5 +1,5 @@
--- The trust of tasks (docs/access.md, "Work from outside"): what makes one external beside its
--- birth (pg_devart/src/tasks/trust.rs), what ends that, and what such a task may do outside.
+-- The trust of tasks (docs/operations/access.md, "Untrusted input"): what makes one external beside
+-- its birth (pg_devart/src/tasks/trust.rs), what ends that, and what such a task may do outside.
 
 -- Trust and repository of a task change by the functions here only, which run with the owner's
 -- rights; no UPDATE of anybody else's does it. Errors: 42501.

@@ -1,4 +1,4 @@
--- Lanes: the sets of capabilities that tasks require (docs/decisions/lanes.md). One is made with
+-- Lanes: the sets of capabilities that tasks require (docs/design/claiming.md). One is made with
 -- its first task and goes when nobody has needed it for a day.
 
 -- Sessions keep the lanes (pg_devart/src/pg/cached.rs). When one was last needed is none of their

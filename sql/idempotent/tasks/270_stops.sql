@@ -4,7 +4,7 @@
 --
 -- Lock order: devart.stops (EXCLUSIVE) before anything else. Whoever begins something takes its
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
--- (docs/decisions/stops.md).
+-- (docs/design/stops.md).
 
 -- Whoever changes stops by hand waits as the functions below do.
 create or replace function devart_private.stops_before_change()

@@ -120,7 +120,7 @@ end
 $$;
 
 -- Creates a workflow, or a new version of one. definition: name, version (null: the next one),
--- description, variables_schema, timeout_seconds, templates (docs/workflows.md). The same
+-- description, variables_schema, timeout_seconds, templates (docs/guides/workflows.md). The same
 -- definition again gives what is there; a version that has not run yet is replaced.
 -- Errors: 22023 naming the place: templates.review.condition, 55000 this version has run already,
 -- 42501.

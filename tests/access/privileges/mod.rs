@@ -1,4 +1,4 @@
-//! Each role can do what the table in docs/access.md says and nothing else.
+//! Each role can do what the table in docs/operations/access.md says and nothing else.
 
 mod operators;
 pub mod table;

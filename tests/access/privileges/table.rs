@@ -1,4 +1,4 @@
-//! The table of docs/access.md as statements.
+//! The table of docs/operations/access.md as statements.
 
 /// Who is asked about, in the order of the columns below.
 pub const CALLERS: [&str; 11] = [

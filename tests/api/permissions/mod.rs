@@ -1,4 +1,4 @@
-//! The table of docs/access.md at the API's door.
+//! The table of docs/operations/access.md at the API's door.
 
 mod table;
 mod things;

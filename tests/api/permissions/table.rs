@@ -1,4 +1,4 @@
-//! The table of docs/access.md as requests.
+//! The table of docs/operations/access.md as requests.
 
 /// Method, path and body, and `+` for each of `privileges::table::CALLERS` who may. `{task}` waits,
 /// `{own}` is the agent's and in progress, `{dead}` has failed; `{other}` is another agent. What is

@@ -5,7 +5,7 @@ use serde_json::{Number, Value};
 
 use crate::argument_error::ArgumentError;
 
-/// A workflow. Fields that are left out have the defaults that docs/workflows.md tells.
+/// A workflow. Fields that are left out have the defaults that docs/guides/workflows.md tells.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Definition {

@@ -13,7 +13,7 @@ pub type TaskJson = GivenJson<{ json::MAX_TASK_BYTES }>;
 /// What is small by nature.
 pub type SmallJson = GivenJson<{ json::MAX_DETAIL_BYTES }>;
 
-/// JSON of at most `MOST` bytes that everybody can read again (docs/decisions/readable-json.md).
+/// JSON of at most `MOST` bytes that everybody can read again (docs/design/api.md).
 #[derive(Debug, Clone)]
 pub struct GivenJson<const MOST: usize>(Box<RawValue>);
 

@@ -2,7 +2,7 @@
 //!
 //! Whoever decides about a letter writes it into the outbox in the same transaction, so that no
 //! crash loses it, and no request waits for a mail server, or is quicker when there is nobody to
-//! write to. The token of its link is made here and kept nowhere (docs/decisions/letters.md).
+//! write to. The token of its link is made here and kept nowhere (docs/design/authentication.md).
 
 use std::time::Duration;
 

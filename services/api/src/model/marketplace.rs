@@ -90,8 +90,8 @@ pub struct NewItem {
     #[serde(default)]
     pub tags: Vec<String>,
     pub repository_url: Option<String>,
-    /// A workflow as `POST /api/workflows` takes it, or an agent (docs/marketplace.md). At most 200
-    /// KiB.
+    /// A workflow as `POST /api/workflows` takes it, or an agent (docs/guides/marketplace.md). At
+    /// most 200 KiB.
     #[schema(value_type = Value)]
     pub manifest: GivenJson<{ 200 * 1024 }>,
 }
