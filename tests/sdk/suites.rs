@@ -36,12 +36,6 @@ suites! {
         "sdk" ["tests/test_handler.py", "tests/test_run.py"]
     the_sdk_stops_at_signals:
         "sdk" ["tests/test_signals.py"]
-    the_sdk_hears_signals_whatever_handlers_do_to_them:
-        "sdk" ["tests/test_meddling.py"]
-    a_process_stands_by_for_the_second_signal:
-        "sdk" ["tests/test_standby.py"]
-    the_sdk_lets_no_exit_of_a_handler_end_the_loop:
-        "sdk" ["tests/test_exits.py", "tests/test_signal_exits.py"]
     the_sdk_keeps_leases_by_heartbeats:
         "sdk" ["tests/test_heartbeat.py"]
     the_sdk_asks_again_for_lost_answers:

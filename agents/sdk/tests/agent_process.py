@@ -5,17 +5,14 @@ from __future__ import annotations
 import signal
 import subprocess
 import sys
-from contextlib import suppress
 from pathlib import Path
-
-import pytest
 
 
 class AgentProcess:
     """An agent whose tasks take as many seconds as their payload says."""
 
-    def __init__(self, *arguments: str, program: str = "slow_agent.py") -> None:
-        command = [sys.executable, str(Path(__file__).with_name(program)), *arguments]
+    def __init__(self, *arguments: str) -> None:
+        command = [sys.executable, str(Path(__file__).with_name("slow_agent.py")), *arguments]
         self._process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
     def wait_for_line(self, expected: str) -> None:
@@ -29,15 +26,6 @@ class AgentProcess:
         """Send two signals. Two of one kind might become one."""
         self.send(signal.SIGINT)
         self.send(signal.SIGTERM)
-
-    def standby(self) -> int:
-        """Return the id of the process that stands by for it."""
-        mark = f"standby_process.py\0{self._process.pid}\0".encode()
-        for command in Path("/proc").glob("[0-9]*/cmdline"):
-            with suppress(OSError):  # it has ended
-                if mark in command.read_bytes():
-                    return int(command.parent.name)
-        pytest.fail("nothing stands by")
 
     def exit_status(self) -> int:
         return self._process.wait(timeout=60)

@@ -16,23 +16,23 @@ from devart.transport import Patience
 _HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 500\r\n\r\n"
 
 
-def _drip(listener: socket.socket, at_once: bytes) -> None:
+def _drip(listener: socket.socket) -> None:
     connection, _ = listener.accept()
     with connection:
         connection.recv(65_536)
         try:
-            connection.sendall(at_once)
-            for byte in (_HEAD + b" " * 500)[len(at_once) :]:
-                connection.sendall(bytes([byte]))
+            connection.sendall(_HEAD)
+            for _ in range(500):
+                connection.sendall(b" ")
                 time.sleep(0.05)
         except OSError:
             return
 
 
-@pytest.fixture(params=[_HEAD, b""], ids=["body", "head"])
-def dripping_url(request: pytest.FixtureRequest) -> Iterator[str]:
+@pytest.fixture
+def dripping_url() -> Iterator[str]:
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        threading.Thread(target=_drip, args=(listener, request.param), daemon=True).start()
+        threading.Thread(target=_drip, args=(listener,), daemon=True).start()
         yield f"http://127.0.0.1:{listener.getsockname()[1]}"
 
 

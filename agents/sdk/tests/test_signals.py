@@ -9,8 +9,6 @@ import pytest
 from admin import Admin, Agent
 from agent_process import AgentProcess
 from broker import Broker
-from exiting_agent import PLACES
-from loops import RUNS
 from stand_in import StandIn
 
 
@@ -61,7 +59,7 @@ def test_a_second_signal_gives_the_task_back(
     assert (row["status"], row["retry_count"], row["last_error"]) == ("TODO", 0, None)
 
 
-@pytest.mark.parametrize("kind", ["child", "atexit", "stubborn"])
+@pytest.mark.parametrize("kind", ["child", "atexit"])
 def test_a_second_signal_ends_the_process_whatever_is_in_hand(api: StandIn, kind: str) -> None:
     api.offer(payload={"seconds": 30})
     process = AgentProcess(api.url, "dva_key", kind)
@@ -77,14 +75,9 @@ def test_a_second_signal_ends_the_process_whatever_is_in_hand(api: StandIn, kind
         process.end()
 
 
-@pytest.mark.parametrize(
-    "kind", ["blocking", "deaf", "callback", "beside", "deaf_beside", "deaf_after"]
-)
-def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
-    api: StandIn, kind: str
-) -> None:
+def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(api: StandIn) -> None:
     token = api.offer(payload={"seconds": 3600})
-    process = AgentProcess(api.url, "dva_key", kind)
+    process = AgentProcess(api.url, "dva_key", "blocking")
     try:
         process.wait_for_line("working")
 
@@ -92,26 +85,6 @@ def test_a_second_signal_ends_the_process_while_its_loop_is_blocked(
 
         assert process.exit_status() in {130, 143}
         assert api.asked("release") == [{"lease_token": token}]
-        assert api.asked("report-failure") == []
-    finally:
-        process.end()
-
-
-@pytest.mark.parametrize("loop_name", RUNS)
-@pytest.mark.parametrize("place", PLACES)
-@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, -2), (signal.SIGTERM, 7)])
-def test_the_exit_of_a_signal_handler_is_the_programs_whatever_code_it_meets(
-    api: StandIn, loop_name: str, place: str, number: signal.Signals, status: int
-) -> None:
-    token = api.offer()
-    process = AgentProcess(api.url, loop_name, place, program="exiting_agent.py")
-    try:
-        process.wait_for_line("working")
-
-        process.send(number)
-
-        assert process.exit_status() == status
-        assert {body["lease_token"] for body in api.asked("release")} == {token}
         assert api.asked("report-failure") == []
     finally:
         process.end()

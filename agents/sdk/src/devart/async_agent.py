@@ -14,7 +14,6 @@ from types import TracebackType
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from devart.agent import AgentSDK, environment
-from devart.guarded_loop import containing_exits_of_threads
 from devart.json_form import Hook
 from devart.logs import get_logger
 from devart.models import PayloadT, Task, Units
@@ -32,6 +31,7 @@ _AgentT = TypeVar("_AgentT", bound="AsyncAgentSDK")
 
 # A long poll and each task in hand may need one at the same time.
 _MAX_THREADS = 64
+_SIGNAL_POLL_SECONDS = 0.5
 
 
 def _in_thread(
@@ -161,9 +161,12 @@ class AsyncAgentSDK:
         worker = self.sdk._consumer_for(
             handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload, loop
         )
-        with containing_exits_of_threads(loop), worker.listening() if signals else nullcontext():
+        with worker.listening() if signals else nullcontext():
             working = loop.run_in_executor(self._executor(), self.sdk._work, worker)
             try:
+                # Python runs signal handlers only when the main thread wakes up.
+                while signals and not working.done():
+                    await asyncio.wait([working], timeout=_SIGNAL_POLL_SECONDS)
                 taken = await asyncio.shield(working)
                 if worker.left:
                     # `asyncio.run` waits at its end for the threads of `asyncio.to_thread`, and so

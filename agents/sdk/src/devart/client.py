@@ -618,7 +618,6 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
             self,
             handler,
             source,
-            login=(self._transport.api_url, self._transport.api_key),
             max_tasks=max_tasks,
             concurrency=concurrency,
             heartbeat_seconds=heartbeat_seconds,

@@ -12,13 +12,9 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, wait
 from typing import Any
 
-from devart.errors import TaskStopped
-from devart.exits import EXITS, Exited, answering_for_exits
-from devart.guarded_loop import contain_exits
 from devart.logs import get_logger
 from devart.lost_lease import LostLease
 from devart.models import Task
-from devart.signal_exits import is_by_signal
 from devart.task_in_hand import task_in_hand
 
 _log = get_logger("devart.handler")
@@ -43,7 +39,7 @@ class HandlerRunner:
 
     Async handlers all run on one event loop, so that they may share connections and locks: the
     given one, or else one in a thread of its own, which starts with the first of them. One whose
-    task's lease is lost is cancelled, and so is one that left something on the loop which exits.
+    task's lease is lost is cancelled.
     """
 
     def __init__(self, handler: Handler, loop: asyncio.AbstractEventLoop | None = None) -> None:
@@ -53,8 +49,6 @@ class HandlerRunner:
         self._loop_thread: threading.Thread | None = None
         self._ran_at = time.monotonic()
         self._closed = threading.Event()
-        if loop is not None:
-            contain_exits(loop)
 
     @property
     def abandoned(self) -> bool:
@@ -71,18 +65,15 @@ class HandlerRunner:
 
     def run(self, task: Task) -> object:
         """Call the handler and wait for its result. Raises what the handler raises."""
-        with answering_for_exits() as exited:
-            result = self._handler(task)
-            return self._await(result, task, exited) if inspect.isawaitable(result) else result
+        result = self._handler(task)
+        return self._await(result, task) if inspect.isawaitable(result) else result
 
-    def _await(self, awaitable: Awaitable[object], task: Task, exited: Exited) -> object:
-        running = _begin(awaitable, task.lease_lost, exited, self._started_loop())
+    def _await(self, awaitable: Awaitable[object], task: Task) -> object:
+        running = _begin(awaitable, task.lease_lost, self._started_loop())
         # Whoever finds the loop abandoned gives the tasks back.
         while not wait([running], _TICK_SECONDS).done:
             if task.lease_lost.is_set() and self.abandoned:
                 raise RuntimeError("the event loop ended before this handler")
-        if isinstance(running.exception(), EXITS):
-            raise TaskStopped("a signal ended its handler")
         value, error = running.result()
         if error is not None:
             raise error
@@ -102,7 +93,6 @@ class HandlerRunner:
         with self._lock:
             if self._loop is None:
                 self._loop = asyncio.new_event_loop()
-                contain_exits(self._loop)
                 self._loop_thread = threading.Thread(
                     target=_serve,
                     args=(self._loop, self._closed),
@@ -125,7 +115,7 @@ def _serve(loop: asyncio.AbstractEventLoop, closed: threading.Event) -> None:
         while not closed.is_set():
             try:
                 loop.run_forever()
-            except BaseException:  # of a callback from a thread that knows no task
+            except BaseException:  # an exit in a callback or in an asyncio task
                 _log.exception("something on the handlers' event loop tried to end it; it goes on")
     finally:
         loop.close()
@@ -134,11 +124,10 @@ def _serve(loop: asyncio.AbstractEventLoop, closed: threading.Event) -> None:
 def _begin(
     awaitable: Awaitable[object],
     lease_lost: LostLease,
-    exited: Exited,
     loop: asyncio.AbstractEventLoop,
 ) -> Future[_Outcome]:
     """Begin to await a handler; on a loop that is closed, return what never ends."""
-    outcome = _outcome(awaitable, lease_lost, exited)
+    outcome = _outcome(awaitable, lease_lost)
     try:
         running = asyncio.run_coroutine_threadsafe(outcome, loop)
     except RuntimeError:
@@ -156,11 +145,10 @@ def _discard(awaitable: Awaitable[object]) -> None:
         awaitable.close()
 
 
-async def _outcome(awaitable: Awaitable[object], lease_lost: LostLease, exited: Exited) -> _Outcome:
+async def _outcome(awaitable: Awaitable[object], lease_lost: LostLease) -> _Outcome:
     """Await a handler and return what it returned and what it raised.
 
-    Raised through the loop, SystemExit and KeyboardInterrupt would end it for all handlers. Only
-    those of a signal are meant to.
+    Raised through the loop, SystemExit and KeyboardInterrupt would end it for all handlers.
     """
     loop, work = asyncio.get_running_loop(), asyncio.current_task()
 
@@ -169,15 +157,11 @@ async def _outcome(awaitable: Awaitable[object], lease_lost: LostLease, exited: 
             loop.call_soon_threadsafe(work.cancel)  # type: ignore[union-attr]
 
     lease_lost.on_loss(cancel)
-    # What has exited may be what was to wake the handler.
-    exited.add_done_callback(lambda _: cancel())
     if (task := task_in_hand()) is not None:
         task.step_names.follow()
     try:
         return await awaitable, None
     except BaseException as error:
-        if isinstance(error, EXITS) and is_by_signal(error):
-            raise
         return None, error
 
 

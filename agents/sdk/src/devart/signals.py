@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import atexit
 import os
 import signal
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from types import FrameType
@@ -65,7 +65,10 @@ class Forwarder:
     def __call__(self, number: int, frame: FrameType | None) -> None:
         """Handle a signal."""
         if (self.tell, os.getpid()) in _told:
-            self.tell(signal.Signals(number))
+            # Several workers may share an event loop; only the last one's handler is installed.
+            for tell, process_id in list(_told):
+                if process_id == os.getpid():
+                    tell(signal.Signals(number))
         elif callable(self.usual):
             self.usual(number, frame)
         elif self.usual == signal.SIG_DFL:
@@ -74,25 +77,27 @@ class Forwarder:
 
 
 def end_with_main_thread(number: signal.Signals, held_up: Callable[[], bool]) -> None:
-    """End the process soon after its program, whatever other threads and processes are still at.
+    """After a second signal, keep abandoned handlers from delaying the exit of the process.
 
-    Python waits for threads at its end, such as those of `asyncio.to_thread`, for child processes
-    of `multiprocessing` and for what others have registered; `asyncio.run` waits for coroutines
-    that do not let themselves be cancelled. A handler may block the loop, and `held_up` says that
-    the program has not heard of the end of the work yet. When such a wait lasts, the exit status is
-    that of the signal, 143 for SIGTERM.
+    At exit Python waits for threads, such as those of `asyncio.to_thread`, and for child processes.
+    `held_up` says that a handler blocks the caller's event loop. When either lasts for two seconds,
+    the process exits with the signal's status, 143 for SIGTERM. A program that goes on with other
+    work is left alone.
     """
-    # What is registered last is called first, so this comes before what others wait in.
-    ending = threading.Event()
-    atexit.register(ending.set)
+    probe = ThreadPoolExecutor(1, thread_name_prefix="devart-end")
+
+    def is_exiting() -> bool:
+        try:
+            probe.submit(int)
+        except RuntimeError:  # executors refuse work once the interpreter begins to shut down
+            return True
+        return False
 
     def end() -> None:
-        waits_since: float | None = None
-        while waits_since is None or time.monotonic() - waits_since < _GRACE_SECONDS:
+        waits_since = time.monotonic()
+        while time.monotonic() - waits_since < _GRACE_SECONDS:
             time.sleep(_TICK_SECONDS)
-            if not (ending.is_set() or held_up() or _waits_for_others()):
-                waits_since = None
-            elif waits_since is None:
+            if not (held_up() or is_exiting()):
                 waits_since = time.monotonic()
         # A stream may be held by a thread that is stuck, or be a pipe that nobody reads.
         flushing = threading.Thread(target=_flush, daemon=True)
@@ -108,29 +113,3 @@ def _flush() -> None:
     for stream in (sys.stdout, sys.stderr):
         with suppress(Exception):
             stream.flush()
-
-
-# In which the main thread waits for others when its work is done.
-_WAITS = frozenset(
-    {
-        ("threading", "_shutdown"),
-        ("multiprocessing.util", "_exit_function"),
-        ("asyncio.runners", "_cancel_all_tasks"),
-        # A handler that was given up, or what it left on the caller's loop, blocks that loop.
-        ("devart.exits", "__call__"),
-    }
-)
-
-
-def _waits_for_others() -> bool:
-    """Whether the work has ended, and the main thread waits for what does not end.
-
-    Until that is over the main thread counts as alive, so joining it would wait for as long. A
-    child of `multiprocessing` gets there below the frames of its parent.
-    """
-    frame = sys._current_frames().get(threading.main_thread().ident or 0)
-    while frame is not None:
-        if (frame.f_globals.get("__name__"), frame.f_code.co_name) in _WAITS:
-            return True
-        frame = frame.f_back
-    return False

@@ -13,11 +13,10 @@ from typing import Any
 import httpx
 
 from devart import arguments, exact_json
-from devart.answer_size import limit_size
+from devart.answer_size import read_limited
 from devart.answers import read_answer
 from devart.backoff import delay_seconds
 from devart.connections import Connections
-from devart.deadline import keep_deadlines, within
 from devart.errors import DevartError, ServerError, Unavailable, error_from_problem
 from devart.json_form import Hook
 from devart.logs import get_logger
@@ -95,15 +94,13 @@ class Transport:
             yield
 
     def _connect(self) -> httpx.Client:
-        http = httpx.Client(
+        return httpx.Client(
             base_url=self.api_url,
             headers=self._headers,
             verify=_tls(),
             # Each task in hand and each long poll needs a connection; none may wait for another's.
             limits=httpx.Limits(max_connections=None, max_keepalive_connections=32),
-            event_hooks={"response": [limit_size]},
         )
-        return keep_deadlines(http)
 
     def _of_this_process(self) -> Connections:
         if self._connections.inherited:
@@ -182,9 +179,10 @@ def _tls() -> ssl.SSLContext:
 
 def _attempt(http: httpx.Client, request: dict[str, Any], answer_seconds: float) -> Any:
     built = _built(http, request, httpx.Timeout(answer_seconds, connect=_CONNECT_SECONDS))
+    deadline = time.monotonic() + answer_seconds
     try:
-        with within(answer_seconds):
-            response = http.send(built)
+        response = http.send(built, stream=True)
+        read_limited(response, deadline)
     except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
         raise Unavailable(
             f"no answer from the API: {error or type(error).__name__}", code="no_answer"

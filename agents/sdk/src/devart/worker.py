@@ -32,13 +32,11 @@ from devart.errors import (
 from devart.handler import Handler, HandlerRunner, describe_error
 from devart.heartbeat import Heartbeat
 from devart.json_form import marked
-from devart.listening import listen
 from devart.logs import get_logger
 from devart.models import Task
 from devart.outcome import Outcome
-from devart.signals import end_with_main_thread
+from devart.signals import end_with_main_thread, forward_signals
 from devart.source import TaskSource
-from devart.standby import Standby
 from devart.task_in_hand import in_hand
 from devart.text import text_of
 from devart.tracing import span
@@ -73,7 +71,7 @@ class Worker:
       begun, and those in hand are finished. What a claim brings that was under way is given back.
       The second signal gives all back, without costing them a retry, and returns; async handlers
       are cancelled, plain ones cannot be, and the process does not wait for them at its end. A
-      third has its usual effect. When a handler keeps the interpreter, `Standby` sees to it.
+      third has its usual effect.
     """
 
     def __init__(  # noqa: PLR0913 - made in one place
@@ -82,7 +80,7 @@ class Worker:
         handler: Handler,
         source: TaskSource,
         *,
-        login: tuple[str, str],
+        login: tuple[str, str] | None = None,  # unused; accepted for callers of 0.3.0
         max_tasks: int | None,
         concurrency: int,
         heartbeat_seconds: float,
@@ -97,8 +95,6 @@ class Worker:
             arguments.whole("max_tasks", max_tasks, 1)
         arguments.seconds("heartbeat_seconds", heartbeat_seconds)
         self._client = client
-        self._login = login
-        self._standby: Standby | None = None
         self._listens = False
         self._runner = HandlerRunner(handler, loop)
         self._read_payload = read_payload
@@ -150,7 +146,7 @@ class Worker:
         if threading.current_thread() is threading.main_thread():
             self._listens = True
             try:
-                with listen(self.interrupt) as self._standby:
+                with forward_signals(self.interrupt):
                     yield
             finally:
                 self._listens = False
@@ -209,8 +205,6 @@ class Worker:
 
     def _give_all_back(self) -> None:
         self._leaving.set()
-        if self._standby is not None:
-            self._standby.wait_longer()
         # A heartbeat that is under way would keep the leases that end here.
         self._heartbeat.stop()
         tasks = self._heartbeat.held()
@@ -236,12 +230,7 @@ class Worker:
         else:
             _log.info("gave task %s back", task.id)
         finally:
-            self._settle(task)
-
-    def _settle(self, task: Task) -> None:
-        if self._standby is not None:
-            self._standby.forget(task.lease_token)
-        self._source.settle(task)
+            self._source.settle(task)
 
     def _take_until_stopped(self) -> None:
         try:
@@ -258,18 +247,10 @@ class Worker:
         """Take tasks for `room` slots that were taken, and free those that no task came for."""
         begun = 0
         try:
-            tasks = self._take(room)
-            self._tell_standby(tasks)
-            for task in tasks:
+            for task in self._take(room):
                 begun += self._begin(task)
         finally:
             self._release_slots(room - begun)
-
-    def _tell_standby(self, tasks: list[Task]) -> None:
-        """Tell of all before one is begun, whose handler may keep the interpreter."""
-        if self._standby is not None:
-            for task in tasks:
-                self._standby.note(*self._login, task.id, task.lease_token)
 
     def _take_slots(self) -> int:
         """Wait for a free slot and take all that are free; 0 when there is nothing more to do."""
@@ -352,7 +333,7 @@ class Worker:
             _log.exception("could not report on task %s, its lease will run out", task.id)
         finally:
             try:
-                self._settle(task)
+                self._source.settle(task)
             finally:
                 self._release_slots(1)
 
