@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 
 import httpx
 
-from devart import exact_json
-from devart.models import parse_time
+from devart._core import exact_json
+from devart._core.models import parse_time
 
 
 @dataclass(frozen=True)

@@ -66,7 +66,7 @@ def short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     draw = random.uniform
     monkeypatch.setattr(random, "uniform", lambda *bounds: draw(*bounds) / 50)
     for module in ("handler", "heartbeat", "worker"):
-        monkeypatch.setattr(f"devart.{module}._TICK_SECONDS", 0.02)
+        monkeypatch.setattr(f"devart._worker.{module}._TICK_SECONDS", 0.02)
 
 
 @pytest.fixture
@@ -133,7 +133,7 @@ def rabbitmq_url() -> str:
 def broker(rabbitmq_url: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[Broker]:
     """The broker, with an empty queue tasks.todo."""
     # However slowly it answers: who has claimed meanwhile takes tasks before their messages come.
-    monkeypatch.setattr("devart.push._FIRST_TRY_SECONDS", 60.0)
+    monkeypatch.setattr("devart._amqp.push._FIRST_TRY_SECONDS", 60.0)
     broker = Broker(rabbitmq_url)
     broker.delete()
     broker.declare()

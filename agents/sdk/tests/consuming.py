@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from devart import AgentSDK, Task
-from devart.handler import Handler
+from devart._worker.handler import Handler
 
 
 class RecordingSDK(AgentSDK):

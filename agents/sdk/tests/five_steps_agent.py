@@ -15,8 +15,8 @@ from typing import Any
 import httpx
 
 from devart import Client, Task
-from devart.task_in_hand import in_hand
-from devart.transport import _tls
+from devart._core.task_in_hand import in_hand
+from devart._transport.transport import _tls
 
 STEPS = ("plan", "read", "think", "write", "check")
 PRICE_USD = "0.01"

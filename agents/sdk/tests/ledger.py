@@ -18,7 +18,7 @@ from admin import Money
 from flaky_server import Answer, problem
 from stand_in import Request, StandIn
 
-from devart import exact_json
+from devart._core import exact_json
 
 _NEW_ACTIONS = frozenset({"decline", "dispatched", "extend", "defer"})
 _PRICE_USD = Decimal("0.001")

@@ -10,7 +10,7 @@ from decimal import Decimal
 import httpx
 
 from devart import Client, Task
-from devart.spend import Spend
+from devart._money.spend import Spend
 
 
 def main(api_url: str, provider_url: str, seed: int) -> None:

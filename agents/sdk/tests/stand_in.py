@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from flaky_server import Answer, problem
 
-from devart import exact_json
+from devart._core import exact_json
 
 
 @dataclass(frozen=True)

@@ -13,8 +13,8 @@ import pytest
 from stand_in import StandIn
 
 from devart import AgentSDK, Client, Task
-from devart.logs import get_logger
-from devart.rabbitmq import RabbitMq
+from devart._amqp.rabbitmq import RabbitMq
+from devart._core.logs import get_logger
 from devart.testing import make_task
 
 

@@ -243,7 +243,7 @@ def test_a_loop_that_ends_without_cancelling_gives_its_tasks_back(
     monkeypatch: pytest.MonkeyPatch,
     closed: bool,
 ) -> None:
-    monkeypatch.setattr("devart.handler._MAX_STANDSTILL_SECONDS", 0.1)
+    monkeypatch.setattr("devart._worker.handler._MAX_STANDSTILL_SECONDS", 0.1)
     token = api.offer()
     loop = asyncio.new_event_loop()
     sdk = AsyncAgentSDK(api.url, "dva_key")

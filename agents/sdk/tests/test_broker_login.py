@@ -16,8 +16,8 @@ from pamqp import commands, frame
 from stand_in import StandIn
 
 from devart import AgentSDK
-from devart.push import Push
-from devart.rabbitmq import RabbitMq
+from devart._amqp.push import Push
+from devart._amqp.rabbitmq import RabbitMq
 
 Eventually = Callable[[Callable[[], bool]], None]
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 import pytest
 
 from devart import Client, Unavailable
+from devart._transport.transport import Patience
 from devart.client import _HEARTBEAT_PATIENCE
-from devart.transport import Patience
 
 _HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 500\r\n\r\n"
 

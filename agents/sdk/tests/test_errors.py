@@ -18,7 +18,7 @@ from devart import (
     Unauthorized,
     Unavailable,
 )
-from devart.errors import error_from_problem
+from devart._core.errors import error_from_problem
 
 
 @pytest.mark.parametrize(

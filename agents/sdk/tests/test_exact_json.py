@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from devart import exact_json
+from devart._core import exact_json
 
 
 def test_decimals_are_numbers_and_come_back_exactly() -> None:

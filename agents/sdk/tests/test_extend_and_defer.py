@@ -20,7 +20,7 @@ from flaky_server import problem
 from ledger import Ledger, problem_of
 
 from devart import AsyncAgentSDK, BudgetRefused, Client, Forbidden
-from devart.retry_after import seconds_to_wait
+from devart._money.retry_after import seconds_to_wait
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from flaky_server import BROKEN_OFF, Answer, flaky_server, problem
 from stand_in import StandIn
 
 from devart import Client, Forbidden, ServerError, Unauthorized, Unavailable
-from devart.backoff import pause_seconds
+from devart._core.backoff import pause_seconds
 from devart.testing import make_task
 
 pytestmark = pytest.mark.usefixtures("short_pauses")

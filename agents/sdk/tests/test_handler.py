@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from devart.handler import describe_error
+from devart._worker.handler import describe_error
 
 
 def _raise_deep(depth: int) -> None:

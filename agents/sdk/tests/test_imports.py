@@ -1,9 +1,10 @@
-"""The modules of the SDK import one another in one direction, those for type checkers included."""
+"""The SDK's modules and folders import one another in one direction, and public paths stay."""
 
 from __future__ import annotations
 
 import ast
-from graphlib import CycleError, TopologicalSorter
+import importlib
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
@@ -11,47 +12,64 @@ import pytest
 import devart
 
 _PACKAGE = Path(devart.__file__).parent
+_MODULES = {
+    ".".join(path.relative_to(_PACKAGE.parent).with_suffix("").parts).removesuffix(
+        ".__init__"
+    ): path
+    for path in _PACKAGE.rglob("*.py")
+}
 
 
-def _imports(source: str, modules: set[str]) -> set[str]:
-    """Return which of `modules` a module imports, also in functions and for type checkers."""
+def _imports(module: str) -> set[str]:
+    """Return the SDK modules that a module imports, also in functions and for type checkers."""
     found: set[str] = set()
-    for node in ast.walk(ast.parse(source)):
+    for node in ast.walk(ast.parse(_MODULES[module].read_text())):
         if isinstance(node, ast.Import):
             found.update(alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module is not None:
-            # `from devart import exact_json` is of a module, `from devart.errors import NotFound`
-            # of a name in one.
             names = {f"{node.module}.{alias.name}" for alias in node.names}
-            found |= names & modules or {node.module}
-    return found & modules
+            found |= names & _MODULES.keys() or {node.module}
+    return found & _MODULES.keys()
 
 
-def _require_no_circle(sources: dict[str, str]) -> None:
-    graph = {module: _imports(source, set(sources)) for module, source in sources.items()}
-    TopologicalSorter(graph).prepare()
+def test_modules_have_no_import_cycle() -> None:
+    assert "devart._worker.worker" in _imports("devart.client")
+    TopologicalSorter({module: _imports(module) for module in _MODULES}).prepare()
 
 
-def test_no_module_is_imported_by_what_it_imports() -> None:
-    sources = {
-        f"devart.{path.stem}": path.read_text()
-        for path in _PACKAGE.glob("*.py")
-        if path.stem != "__init__"
-    }
-    assert "devart.client" in sources
-    _require_no_circle({**sources, "devart": (_PACKAGE / "__init__.py").read_text()})
+def test_folders_have_no_import_cycle() -> None:
+    folders: TopologicalSorter[Path] = TopologicalSorter()
+    for module, path in _MODULES.items():
+        folders.add(
+            path.parent, *{_MODULES[other].parent for other in _imports(module)} - {path.parent}
+        )
+    folders.prepare()
 
 
 @pytest.mark.parametrize(
-    "back",
+    "path",
     [
-        "from devart import a",
-        "import devart.a",
-        "from devart.a import A",
-        "def later():\n    from devart.a import A",
-        "if TYPE_CHECKING:\n    from devart.a import A",
+        "agent.AgentSDK",
+        "approvals.Approval",
+        "async_agent.AsyncAgentSDK",
+        "client.Client",
+        "errors.BudgetRefused",
+        "handler.Handler",
+        "heartbeat.Heartbeat",
+        "json_form.json_form",
+        "knowledge.Passage",
+        "lost_lease.LostLease",
+        "models.Task",
+        "pull_request.PullRequest",
+        "sandbox.Sandbox",
+        "spend.Spend",
+        "steps.Step",
+        "stops.Stop",
+        "task_in_hand.NO_TASK",
+        "task_threads.TaskThreads",
+        "worker.Worker",
     ],
 )
-def test_a_circle_is_noticed(back: str) -> None:
-    with pytest.raises(CycleError):
-        _require_no_circle({"devart.a": "from devart.b import B", "devart.b": back})
+def test_a_public_name_is_importable_from_its_module_of_0_3_0(path: str) -> None:
+    module, name = path.split(".")
+    assert getattr(importlib.import_module(f"devart.{module}"), name) is getattr(devart, name)

@@ -9,7 +9,7 @@ from typing import Any, cast
 
 import pytest
 
-from devart.invitations import Inbox, Invitation
+from devart._amqp.invitations import Inbox, Invitation
 
 _NO_IDS = [{"task_id": odd} for odd in ["", ".", "..", "a/b", "\ud800", "a" * 65, "t\n", "\u00e4"]]
 

@@ -16,9 +16,10 @@ import pytest
 from flaky_server import problem
 from stand_in import StandIn
 
-from devart import BudgetRefused, Client, exact_json, json_form
+from devart import BudgetRefused, Client, json_form
+from devart._core import exact_json
+from devart._core.text import first_not_storable
 from devart.testing import make_task
-from devart.text import first_not_storable
 
 _ID = UUID("0199f000-0000-7000-8000-000000000001")
 
@@ -148,7 +149,7 @@ def test_a_result_is_gone_through_once(api: StandIn, monkeypatch: pytest.MonkeyP
         return first_not_storable(text)
 
     # The package has a function of the module's name.
-    monkeypatch.setattr(sys.modules["devart.json_form"], "first_not_storable", look)
+    monkeypatch.setattr(sys.modules["devart._core.json_form"], "first_not_storable", look)
     api.offer()
     with Client(api.url, "dva_key") as client:
         client.run(lambda _: {"list": ["once", Decimal("0.10")]}, max_tasks=1)

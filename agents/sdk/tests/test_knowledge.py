@@ -8,7 +8,7 @@ import pytest
 from admin import Admin, Agent
 
 from devart import Client, Forbidden
-from devart.transport import _credential
+from devart._transport.transport import _credential
 
 
 def test_agents_find_what_supervisors_added(admin: Admin, agent: Agent) -> None:

@@ -77,7 +77,7 @@ def test_a_handler_that_holds_the_interpreter_is_told_so_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     clock = _Clock()
-    monkeypatch.setattr("devart.heartbeat.time", clock)
+    monkeypatch.setattr("devart._worker.heartbeat.time", clock)
     task = make_task()
     lease_seconds = (task.lease_expires_at - datetime.now(timezone.utc)).total_seconds()
     heartbeat = Heartbeat(client, interval_seconds=0.1)

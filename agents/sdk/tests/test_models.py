@@ -6,7 +6,7 @@ from datetime import datetime, timezone
 
 import pytest
 
-from devart.models import HeartbeatAnswer, Task, parse_time
+from devart._core.models import HeartbeatAnswer, Task, parse_time
 
 
 @pytest.mark.parametrize(

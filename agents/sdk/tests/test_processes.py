@@ -19,7 +19,7 @@ import pytest
 from stand_in import StandIn
 
 from devart import AsyncAgentSDK, Client, Task
-from devart.signals import forward_signals
+from devart._worker.signals import forward_signals
 from devart.testing import make_task
 
 # A process with threads is forked here on purpose; Python warns of that since 3.12.

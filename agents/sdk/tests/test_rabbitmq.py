@@ -9,8 +9,8 @@ import aio_pika
 import pytest
 from broker import Broker
 
-from devart.invitations import Inbox
-from devart.rabbitmq import RabbitMq
+from devart._amqp.invitations import Inbox
+from devart._amqp.rabbitmq import RabbitMq
 
 Eventually = Callable[[Callable[[], bool]], None]
 

@@ -18,7 +18,7 @@ from flaky_server import Answer, problem
 from stand_in import Request, StandIn, json_answer
 
 from devart import AgentSDK, Client, StepRefused, Task, TaskWaits, TooMany
-from devart.durable import Durable
+from devart._steps.durable import Durable
 from devart.testing import Rehearsal, make_task
 
 

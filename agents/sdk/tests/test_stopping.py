@@ -17,7 +17,7 @@ from flaky_server import problem
 from stand_in import StandIn
 
 from devart import Client, Task
-from devart.worker import Worker
+from devart._worker.worker import Worker
 
 _PROGRAM = Path(__file__).with_name("slow_agent.py")
 Eventually = Callable[[Callable[[], bool]], None]

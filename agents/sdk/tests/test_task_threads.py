@@ -13,7 +13,7 @@ from ledger import Ledger
 from stand_in import json_answer
 
 from devart import NO_TASK, AsyncAgentSDK, Client, Task, TaskThreads
-from devart.at_work import of_agent
+from devart._worker.at_work import of_agent
 
 
 @pytest.fixture

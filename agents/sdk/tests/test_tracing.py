@@ -14,7 +14,8 @@ from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-from devart import Client, Task, tracing
+from devart import Client, Task
+from devart._worker import tracing
 from devart.testing import make_task
 
 _TRACE = "0af7651916cd43dd8448eb211c80319c"

@@ -7,14 +7,14 @@ import os
 from collections.abc import Callable
 from typing import Any, TypedDict, TypeVar
 
-from devart import arguments
+from devart._core import arguments
+from devart._core.events import refuse_in_event_loop
+from devart._core.json_form import Hook
+from devart._core.models import PayloadT, Task
+from devart._worker.handler import Handler
+from devart._worker.source import Pull, TaskSource
+from devart._worker.worker import Worker
 from devart.client import Client
-from devart.events import refuse_in_event_loop
-from devart.handler import Handler
-from devart.json_form import Hook
-from devart.models import PayloadT, Task
-from devart.source import Pull, TaskSource
-from devart.worker import Worker
 
 _AgentT = TypeVar("_AgentT", bound="AgentSDK")
 
@@ -134,7 +134,7 @@ class AgentSDK(Client):
     def _source(self, prefetch: int, wait_seconds: int) -> TaskSource:
         if self._rabbitmq_url is None:
             return Pull(self, wait_seconds)
-        from devart.push import Push  # noqa: PLC0415 - aio-pika takes a while to import, and most tests need none
+        from devart._amqp.push import Push  # noqa: PLC0415 - aio-pika takes a while to import, and most tests need none
 
         return Push(self, self._rabbitmq_url, prefetch, wait_seconds)
 

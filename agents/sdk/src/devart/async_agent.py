@@ -13,15 +13,15 @@ from decimal import Decimal
 from types import TracebackType
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from devart._core.json_form import Hook
+from devart._core.logs import get_logger
+from devart._core.models import PayloadT, Task, Units
+from devart._core.task_in_hand import NoTask
+from devart._core.threads import in_thread
+from devart._money.spend import Spend
+from devart._sandbox.sandbox import Sandbox
+from devart._steps.steps import Step
 from devart.agent import AgentSDK, environment
-from devart.json_form import Hook
-from devart.logs import get_logger
-from devart.models import PayloadT, Task, Units
-from devart.sandbox import Sandbox
-from devart.spend import Spend
-from devart.steps import Step
-from devart.task_in_hand import NoTask
-from devart.threads import in_thread
 
 _log = get_logger("devart.async_agent")
 

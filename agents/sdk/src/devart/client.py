@@ -15,31 +15,31 @@ from types import TracebackType
 from typing import Any, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
-from devart import arguments
-from devart.answers import read_answer
-from devart.approvals import Approvals
-from devart.at_work import begin_to_consume, end_to_consume, of_agent, others_who_consume
-from devart.brake import Brake
-from devart.durable import Durable
-from devart.errors import Conflict, DevartError, ServerError
-from devart.events import refuse_in_event_loop
-from devart.handler import Handler
-from devart.json_form import Hook, json_form, marked
+from devart._core import arguments
+from devart._core.errors import Conflict, DevartError, ServerError
+from devart._core.events import refuse_in_event_loop
+from devart._core.json_form import Hook, json_form, marked
+from devart._core.logs import get_logger
+from devart._core.models import HeartbeatAnswer, PayloadT, Task, TaskRecord, TaskState
+from devart._core.text import storable
+from devart._core.threads import in_thread
+from devart._core.usd import exact_usd
+from devart._github.reviews import Reviews
+from devart._money.late_settlements import LateSettlements
+from devart._money.money import Money
+from devart._sandbox.sandboxes import Sandboxes
+from devart._steps.approvals import Approvals
+from devart._steps.durable import Durable
+from devart._transport.answers import read_answer
+from devart._transport.newer_api import NewerApi
+from devart._transport.transport import Patience, Transport
+from devart._worker.at_work import begin_to_consume, end_to_consume, of_agent, others_who_consume
+from devart._worker.brake import Brake
+from devart._worker.handler import Handler
+from devart._worker.source import Pull, TaskSource
+from devart._worker.tracing import traceparent_for_child
+from devart._worker.worker import Worker
 from devart.knowledge import Knowledge
-from devart.late_settlements import LateSettlements
-from devart.logs import get_logger
-from devart.models import HeartbeatAnswer, PayloadT, Task, TaskRecord, TaskState
-from devart.money import Money
-from devart.newer_api import NewerApi
-from devart.reviews import Reviews
-from devart.sandboxes import Sandboxes
-from devart.source import Pull, TaskSource
-from devart.text import storable
-from devart.threads import in_thread
-from devart.tracing import traceparent_for_child
-from devart.transport import Patience, Transport
-from devart.usd import exact_usd
-from devart.worker import Worker
 
 _log = get_logger("devart.client")
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, cast
 
-from devart import arguments
-from devart.calls import Calls
-from devart.json_form import marked
+from devart._core import arguments
+from devart._core.json_form import marked
+from devart._transport.calls import Calls
 
 _MAX_RESULTS = 200
 

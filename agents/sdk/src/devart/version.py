@@ -1,7 +1,5 @@
-"""The version of this SDK, as installed."""
+"""The version of this package."""
 
-from __future__ import annotations
+from devart._core.version import VERSION
 
-from importlib.metadata import version
-
-VERSION: str = version("devart")
+__all__ = ["VERSION"]

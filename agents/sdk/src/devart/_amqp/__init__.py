@@ -1,0 +1,1 @@
+"""Task notifications over RabbitMQ."""

@@ -1,0 +1,1 @@
+"""Steps, waits and approvals: the state that outlives an attempt."""

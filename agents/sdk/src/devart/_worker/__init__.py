@@ -1,0 +1,1 @@
+"""The run loop: claiming tasks, running handlers, heartbeats and shutdown."""

@@ -1,0 +1,345 @@
+"""A handler's task from beginning to end without a server: its steps, waits and crashes."""
+
+from __future__ import annotations
+
+import re
+import uuid
+from base64 import b64decode
+from collections.abc import Callable, Mapping
+from datetime import datetime, timedelta, timezone
+from decimal import Decimal
+from hashlib import sha256
+from typing import Any
+from urllib.parse import unquote
+
+from devart._core import exact_json
+from devart._core.errors import TaskWaits, error_from_problem
+from devart._core.models import Task
+from devart._core.task_in_hand import in_hand
+from devart._transport.transport import Patience
+from devart._worker.handler import HandlerRunner
+from devart.agent import AgentSDK
+from devart.async_agent import AsyncAgentSDK
+from devart.testing._in_lines import in_lines
+from devart.testing._rehearsed_sandboxes import Commands, RehearsedSandboxes
+from devart.testing._sample_task import make_task
+
+_URL, _KEY = "http://rehearsal.invalid", "dva_rehearsal"
+_MOST_ATTEMPTS = 1_000
+_STATUS_OF_DECISION = {
+    "approve": "APPROVED",
+    "reject": "REJECTED",
+    "revise": "REJECTED",
+    "expire": "EXPIRED",
+}
+_Answer = Callable[..., Any]
+
+
+class Crash(BaseException):
+    """What ends an attempt in the place of a power failure."""
+
+
+class Rehearsal:
+    """Runs a handler as devart would, without a server: again and again, until it has returned.
+
+    ::
+
+        rehearsal = Rehearsal(events={"people.reviewed": "fine"})
+        result = rehearsal.run(lambda task: handle(rehearsal.sdk, task), {"url": "..."})
+        assert rehearsal.steps["summary"] == "..."
+        assert rehearsal.attempts == 2  # the wait began one
+
+    Steps are kept in memory, waits are over at once, money is always there, and people say yes.
+
+    Args:
+        events: the payloads of events that happen, by their names; a person emits them. A wait for
+            another expires.
+        children: makes the result of a child that the handler created, which is then DONE.
+        crash_after: names of steps behind which the agent dies, once each: what the handler does
+            twice, or otherwise than before, shows.
+        people: what people say to an action that the handler asks for, given what is sent:
+            `approve`, `reject`, `revise` or `expire`.
+        patches: what a pull request changes, for `pull_request_files`: patches as git writes them
+            (`@@ -1 +1,2 @@` and lines), by the paths of their files.
+        commands: what a command in a sandbox comes to: what it writes, as a text, or a
+            `CommandResult`. By default each goes well and writes nothing.
+
+    Attributes:
+        sdk: what the handler calls in the place of its `AgentSDK`.
+        async_sdk: the same for an `AsyncAgentSDK`.
+        steps: the results of the steps that are done, by their names.
+        attempts: how often the handler was called.
+        spent_usd: US dollars that it settled.
+        reviews: the reviews of its pull request that it gave: `event`, `body` and `comments`.
+        conclusions: how it concluded the check: `conclusion`, `title` and `summary`.
+        files: what is in the sandboxes' files, by their paths. What a command would write there is
+            put here by the test.
+    """
+
+    def __init__(
+        self,
+        *,
+        events: Mapping[str, Any] | None = None,
+        children: Callable[[Mapping[str, Any]], object] = lambda _: None,
+        crash_after: tuple[str, ...] = (),
+        people: Callable[[Mapping[str, Any]], str] = lambda _: "approve",
+        patches: Mapping[str, str] | None = None,
+        commands: Commands = lambda _: "",
+    ) -> None:
+        self.sdk: AgentSDK = _Stage(self._answer)
+        self.async_sdk = AsyncAgentSDK(_URL, _KEY)
+        self.async_sdk.sdk = self.sdk
+        self.steps: dict[str, Any] = {}
+        self.attempts = 0
+        self.spent_usd = Decimal(0)
+        self.reviews: list[Any] = []
+        self.conclusions: list[Any] = []
+        self.files: dict[str, bytes] = {}
+        self._sandboxes = RehearsedSandboxes(commands, self.files)
+        self._events = {
+            name: _emitted(payload, f"user:{uuid.uuid4()}")
+            for name, payload in (events or {}).items()
+        }
+        self._child_result = children
+        self._crashes = set(crash_after)
+        self._decide = people
+        self._files = [_changed_file(path, patch) for path, patch in (patches or {}).items()]
+        self._approvals: dict[str, dict[str, Any]] = {}
+        self._tries: dict[str, int] = {}
+        self._running: set[str] = set()
+        self._allowed: set[str] = set()
+        self._waits: dict[str, Any] = {}
+        self._children: dict[str, dict[str, Any]] = {}
+        self._holds: dict[str, Decimal] = {}
+        self._charged: dict[str, Decimal] = {}
+
+    def run(self, handler: Callable[[Task[Any]], Any], payload: Any = None, **fields: Any) -> Any:
+        """Return what the handler returns at last, and raise what it raises.
+
+        Args:
+            handler: takes a `Task`; plain or async.
+            payload: the task's input; `{}` when left out.
+            fields: any other attributes of `Task`.
+
+        Raises:
+            RuntimeError: it waits a thousand times.
+        """
+        runner = HandlerRunner(handler)
+        task_id = str(uuid.uuid4())
+        try:
+            while self.attempts < _MOST_ATTEMPTS:
+                self.attempts += 1
+                self._running.clear()
+                task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
+                try:
+                    with in_hand(task):
+                        return runner.run(task)
+                except (TaskWaits, Crash):
+                    continue
+        finally:
+            runner.close()
+        raise RuntimeError(f"the handler has not come to its end in {_MOST_ATTEMPTS} attempts")
+
+    def _answer(self, path: str, body: Mapping[str, Any]) -> Any:
+        for pattern, answer in _ANSWERS:
+            if (match := pattern.fullmatch(path)) is not None:
+                return answer(self, body, *map(unquote, match.groups()))
+        return self._sandboxes.answer(path, body)
+
+    def _begin_step(self, body: Mapping[str, Any], key: str) -> Any:
+        if key in self.steps:
+            return {"status": "DONE", "result": self.steps[key], "tries": self._tries[key]}
+        if body["effect"] == "once" and key in self._tries and key not in self._allowed:
+            self._refuse_running_step()
+            self._allowed.add(key)
+            return {"status": "ASKED", "tries": self._tries[key]}
+        self._allowed.discard(key)
+        self._running.add(key)
+        self._tries[key] = self._tries.get(key, 0) + 1
+        return {"status": "RUNNING", "tries": self._tries[key]}
+
+    def _complete_step(self, body: Mapping[str, Any], key: str) -> Any:
+        settlement = self._settle(body, body["hold_id"]) if "hold_id" in body else None
+        self.steps[key] = body["result"]
+        self._running.discard(key)
+        if key in self._crashes:
+            self._crashes.remove(key)
+            raise Crash(f"behind step {key}")
+        return {"status": "DONE", "settlement": settlement}
+
+    def _fail_step(self, _: Mapping[str, Any], key: str) -> Any:
+        self._running.discard(key)
+        return {"status": "FAILED", "key": key}
+
+    def _wait(self, body: Mapping[str, Any]) -> Any:
+        if (outcome := self._waits.get(body["step"])) is not None:
+            return {"waiting": False, "outcome": {**outcome, "children": self._all_children()}}
+        self._refuse_running_step()
+        event = body.get("event")
+        self._waits[body["step"]] = (
+            {"reason": "event", "name": event, "key": body["key"], **self._events[event]}
+            if event in self._events
+            else {"reason": "expired"}
+        )
+        return {"waiting": True}
+
+    def _refuse_running_step(self) -> None:
+        for key in self._running:
+            detail = f"step {key} still runs: finish that before the task waits"
+            raise error_from_problem(409, {"code": "wrong_state", "detail": detail})
+
+    def _all_children(self) -> list[Any]:
+        for child in self._children.values():
+            if child["status"] != "DONE":
+                child["status"], child["result"] = "DONE", self._child_result(child)
+        return [{"task_id": child["id"], **child} for child in self._children.values()]
+
+    def _emit(self, body: Mapping[str, Any]) -> Any:
+        is_first = body["name"] not in self._events
+        self._events.setdefault(body["name"], _emitted(body["payload"], f"agent:{uuid.uuid4()}"))
+        return {"first": is_first}
+
+    def _ask(self, body: Mapping[str, Any]) -> Any:
+        asked = self._approvals.get(body["key"])
+        if asked is not None and asked["action"] == body["action"]:
+            return asked
+        self._refuse_running_step()
+        decision = self._decide(body)
+        self._approvals[body["key"]] = {
+            "id": body["key"],
+            "action": body["action"],
+            "status": _STATUS_OF_DECISION[decision],
+            "decision": decision,
+        }
+        return {"id": body["key"], "status": "PENDING"}
+
+    def _use(self, body: Mapping[str, Any], key: str) -> Any:
+        asked = self._approvals[key]
+        action = asked["action"]
+        content = action.encode() if isinstance(action, str) else b64decode(action["base64"])
+        if asked.get("consumed_at") or sha256(content).hexdigest() != body["digest"]:
+            raise error_from_problem(409, {"detail": "approved was another action, or once"})
+        asked["consumed_at"] = datetime.now(timezone.utc).isoformat()
+        return asked
+
+    def _create(self, body: Mapping[str, Any]) -> Any:
+        child_id = str(uuid.uuid4())
+        row = {"id": child_id, "status": "TODO", "attempt": 0, "priority": "MEDIUM"}
+        return self._children.setdefault(
+            body.get("idempotency_key") or child_id, {**row, **_given(body)}
+        )
+
+    def _pull_request(self, _: Mapping[str, Any]) -> Any:
+        return {"files": self._files, "is_truncated": False, "failure": None}
+
+    def _feedback(self, body: Mapping[str, Any]) -> Any:
+        places = {"review": self.reviews, "check": self.conclusions}
+        said = {name: body[name] for name in places if name in body}
+        if body.get("approved") and not self._may_say(in_lines(said)):
+            return {"messages": 0}
+        new = {name: words for name, words in said.items() if words not in places[name]}
+        for name, words in new.items():
+            places[name].append(words)
+        return {"messages": len(new)}
+
+    def _may_say(self, action: str) -> bool:
+        """Return whether people have approved these words, and nobody has said them since."""
+        for asked in self._approvals.values():
+            if asked["action"] == action and asked["status"] == "APPROVED":
+                is_first = "consumed_at" not in asked
+                asked.setdefault("consumed_at", datetime.now(timezone.utc).isoformat())
+                return is_first
+        detail = "people have not approved exactly these words"
+        raise error_from_problem(409, {"code": "wrong_state", "detail": detail, "action": action})
+
+    def _hold(self, body: Mapping[str, Any]) -> Any:
+        hold_id = str(uuid.uuid4())
+        self._holds[hold_id] = Decimal(body.get("estimate_usd") or 0)
+        return {
+            "hold_id": hold_id,
+            "service_id": body["service_id"],
+            "held_usd": self._holds[hold_id],
+            "expires_at": (datetime.now(timezone.utc) + timedelta(minutes=10)).isoformat(),
+        }
+
+    def _settle(self, body: Mapping[str, Any], hold_id: str) -> Any:
+        """Settle at the dollars that are told, or, as there are no prices, at what is held."""
+        if hold_id not in self._charged:
+            amount, held = body.get("amount_usd"), self._holds.pop(hold_id, Decimal(0))
+            self._charged[hold_id] = held if amount is None else Decimal(amount)
+            self.spent_usd += self._charged[hold_id]
+        charged = self._charged[hold_id]
+        return {"charged_usd": charged, "overage_usd": 0, "late": False, "suspended": False}
+
+    def _release(self, _: Mapping[str, Any], hold_id: str) -> Any:
+        return {"released": self._holds.pop(hold_id, None) is not None}
+
+    def _dispatched(self, _: Mapping[str, Any], hold_id: str) -> Any:
+        return {"dispatched": hold_id in self._holds}
+
+
+_ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
+    (re.compile(path), answer)
+    for path, answer in (
+        (r"/api/tasks/[^/]+/steps/([^/]+)/begin", Rehearsal._begin_step),
+        (r"/api/tasks/[^/]+/steps/([^/]+)/complete", Rehearsal._complete_step),
+        (r"/api/tasks/[^/]+/steps/([^/]+)/fail", Rehearsal._fail_step),
+        (r"/api/tasks/[^/]+/wait", Rehearsal._wait),
+        (r"/api/events", Rehearsal._emit),
+        (r"/api/approvals", Rehearsal._ask),
+        (r"/api/approvals/([^/]+)/use", Rehearsal._use),
+        (r"/api/tasks", Rehearsal._create),
+        (r"/api/tasks/[^/]+/pull-request", Rehearsal._pull_request),
+        (r"/api/integrations/github/pr-feedback", Rehearsal._feedback),
+        (r"/api/tasks/dispatch", Rehearsal._hold),
+        (r"/api/charges/([^/]+)/settle", Rehearsal._settle),
+        (r"/api/charges/([^/]+)/release", Rehearsal._release),
+        (r"/api/charges/([^/]+)/dispatched", Rehearsal._dispatched),
+    )
+)
+
+
+class _Stage(AgentSDK):
+    """An SDK whose calls are answered here."""
+
+    def __init__(self, answer: Callable[[str, Mapping[str, Any]], Any]) -> None:
+        super().__init__(_URL, _KEY)
+        self._answer = answer
+
+    def _call(
+        self,
+        method: str,
+        path: str,
+        body: object,
+        patience: Patience | None = None,
+        headers: dict[str, str] | None = None,
+        *,
+        read: Callable[[Any], Any] = lambda answer: answer,
+    ) -> Any:
+        # To text and back, as on the way to a server; but for archives.
+        is_archive = isinstance(body, bytes)
+        sent = {"archive": body} if is_archive else exact_json.decode(exact_json.encode(body))
+        key = (headers or {}).get("Idempotency-Key")
+        answer = self._answer(path, {"idempotency_key": key, **(sent or {})})
+        if isinstance(answer, bytes):
+            return read(answer)
+        return read(exact_json.decode(exact_json.encode(answer)))
+
+
+def _emitted(payload: Any, by: str) -> dict[str, Any]:
+    return {"payload": payload, "at": datetime.now(timezone.utc).isoformat(), "by": by}
+
+
+def _changed_file(path: str, patch: str) -> dict[str, Any]:
+    changes = [line[:1] for line in patch.splitlines()]
+    return {
+        "path": path,
+        "status": "modified",
+        "additions": changes.count("+"),
+        "deletions": changes.count("-"),
+        "patch": patch,
+    }
+
+
+def _given(body: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in body.items() if value is not None}
