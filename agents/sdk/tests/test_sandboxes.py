@@ -27,8 +27,8 @@ from devart import (
     Sandbox,
     Task,
     Unavailable,
-    answer_size,
 )
+from devart._transport import answer_size
 from devart.testing import Rehearsal, make_task
 
 _ID = str(uuid.uuid4())
