@@ -26,3 +26,6 @@ scrape_configs:
       - targets: ["127.0.0.1:8096"]
         labels:
           part: github
+      - targets: ["127.0.0.1:8098"]
+        labels:
+          part: sandboxes
