@@ -99,6 +99,10 @@ class Admin:
         service_id: str = self._send("POST", "/api/services", body)["id"]
         return service_id
 
+    def service_name(self, service_id: str) -> str:
+        name: str = self._send("GET", f"/api/services/{service_id}")["name"]
+        return name
+
     def set_price(self, service_id: str, unit: str, usd_per_unit: Decimal) -> None:
         self._send(
             "POST",

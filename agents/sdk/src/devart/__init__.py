@@ -11,6 +11,7 @@ A whole agent::
         sdk.start_consuming(handle)
 """
 
+from devart._money.gateway import GatewayOptions
 from devart.agent import AgentSDK
 from devart.approvals import Approval
 from devart.async_agent import AsyncAgentSDK
@@ -80,6 +81,7 @@ __all__ = [
     "DevartError",
     "Event",
     "Forbidden",
+    "GatewayOptions",
     "Handler",
     "Heartbeat",
     "HeartbeatAnswer",

@@ -18,6 +18,7 @@ from devart._core.logs import get_logger
 from devart._core.models import PayloadT, Task, Units
 from devart._core.task_in_hand import NoTask
 from devart._core.threads import in_thread
+from devart._money.gateway import GatewayOptions
 from devart._money.spend import Spend
 from devart._sandbox.sandbox import Sandbox
 from devart._steps.steps import Step
@@ -227,9 +228,23 @@ class AsyncAgentSDK:
     pause = _in_thread(AgentSDK.pause)
     resume = _in_thread(AgentSDK.resume)
 
-    def step(self, key: str, *, effect: str = "idempotent", task: Task | None = None) -> Step:
+    async def gateway(self, task: Task | None = None) -> GatewayOptions:
+        """Return the arguments for a model client: `AsyncOpenAI(**await sdk.gateway(task))`.
+
+        See `AgentSDK.gateway`.
+        """
+        return await self.in_thread(functools.partial(self.sdk.gateway, task))
+
+    def step(
+        self,
+        key: str,
+        *,
+        effect: str = "idempotent",
+        task: Task | None = None,
+        read: Callable[[Any], Any] | None = None,
+    ) -> Step:
         """Make a step of the task; as `AgentSDK.step`, with `async with` or an async function."""
-        step = self.sdk.step(key, effect=effect, task=task)
+        step = self.sdk.step(key, effect=effect, task=task, read=read)
         step._in_thread = self.in_thread
         return step
 

@@ -25,6 +25,7 @@ from devart._core.text import storable
 from devart._core.threads import in_thread
 from devart._core.usd import exact_usd
 from devart._github.reviews import Reviews
+from devart._money.gateway import Gateway
 from devart._money.late_settlements import LateSettlements
 from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
@@ -57,7 +58,7 @@ _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
-class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
+class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
     """An agent's connection to devart. Safe to use from several threads.
 
     Every method raises `Unauthorized` when the key is not accepted, `InvalidArgument` when the API
@@ -94,6 +95,7 @@ class Client(Money, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
         self._patience = Patience(retry_seconds=arguments.seconds("retry_seconds", retry_seconds))
         self._newer_api = NewerApi()
         self._late_settlements = LateSettlements(self._settle_late)
+        self._service_ids: dict[str, str] = {}
         self._agent_id: str | None = None
         # By process: what ran before a fork runs in the other one.
         self._workers: dict[int, Worker] = {}

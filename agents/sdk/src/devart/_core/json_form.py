@@ -4,7 +4,7 @@
 |---|---|
 | None, bool, str, int, finite float and Decimal | themselves, numbers exactly |
 | an enum's member | its value's form |
-| dataclass | an object of its fields |
+| dataclass, Pydantic model | an object of its fields |
 | dict and other mappings | an object; keys become text, which arrays and objects cannot |
 | list, tuple | an array |
 | set, frozenset | an array in the order of its elements' JSON text |
@@ -119,9 +119,21 @@ class _Form:
             return self._array(value, place)
         if isinstance(value, AbstractSet):
             return sorted(self._array(value, place), key=_order)
-        if self._hook is None:
+        return self.of(self._converted(value, place), place)
+
+    def _converted(self, value: Any, place: str) -> Any:
+        """Convert by the user's hook, or else as a Pydantic model."""
+        is_model = hasattr(type(value), "model_dump")
+        if self._hook is not None:
+            try:
+                return self._hook(value)
+            except TypeError:
+                if not is_model:
+                    raise
+        if not is_model:
             _refuse(value, place)
-        return self.of(self._hook(value), place)
+        # With aliases, so that `model_validate` reads it back.
+        return value.model_dump(mode="json", by_alias=True)
 
     def _array(self, items: Iterable[object], place: str) -> list[Any]:
         return [self.of(item, f"{place}[{index}]") for index, item in enumerate(items)]

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import math
+import re
 import uuid
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
+from operator import itemgetter
 from typing import Any, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.errors import BudgetRefused, DevartError, InvalidArgument
+from devart._core.errors import BudgetRefused, DevartError, Forbidden, InvalidArgument, NotFound
 from devart._core.logs import get_logger
 from devart._core.models import Charge, Cost, Hold, Settlement, Task, TaskRecord, Units, parse_time
 from devart._core.task_in_hand import NO_TASK, NoTask, forked_from_a_handler, task_in_hand
@@ -21,6 +23,7 @@ from devart._core.usd import estimated_usd, exact_usd
 from devart._money.late_settlements import LateSettlements
 from devart._money.spend import Spend
 from devart._money.spend_entry import Entry
+from devart._money.usage import Usage, at_known_prices
 from devart._transport.calls import Calls
 from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience
@@ -33,6 +36,8 @@ _KNOWS_NO_TASK = (
     "of them (task=devart.NO_TASK)"
 )
 
+_UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+
 # For whoever waits while the client closes.
 _QUICK_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
 
@@ -42,6 +47,7 @@ class Money(Calls):
 
     _newer_api: NewerApi
     _late_settlements: LateSettlements
+    _service_ids: dict[str, str]
 
     def spend(  # noqa: PLR0913 - as many as there are ways to say how much
         self,
@@ -68,7 +74,7 @@ class Money(Calls):
         API knows it; entering is refused, with the code `no_estimate`, where it does not know it.
 
         Args:
-            service_id: the service's UUID; None for the service of the task.
+            service_id: the service's name or id; None for the service of the task.
             estimate: US dollars to set aside: as much as the call can cost, unless `most` says
                 that. A float is rounded up to a millionth, as it is only an estimate.
             units: instead of an estimate, what the call can use at most, such as the tokens that go
@@ -104,6 +110,7 @@ class Money(Calls):
         service_id = service_id or (paid_for.service_id if paid_for else None)
         if service_id is None:
             raise ValueError("service_id must be given: there is no task that names one")
+        service_id = self._as_in_task(service_id, paid_for)
         named = paid_for or NO_TASK
         reserve: Callable[..., Hold] | None = None
         if estimate is not None or units is not None:
@@ -116,6 +123,18 @@ class Money(Calls):
             reserve = partial(self._reserve_unnamed, reserve)
         entry = Entry(self, service_id, paid_for, reserve, most=most, key=idempotency_key, ask=ask)
         return Spend(entry, self._in_thread, self._in_use)
+
+    def _as_in_task(self, service: str, task: Task | None) -> str:
+        """Return the id for a service's name if the task has a service to compare it with."""
+        if task is None or task.service_id in (None, service) or _UUID.fullmatch(str(service)):
+            return service
+        if service not in self._service_ids:
+            path = f"/api/services/{quote(arguments.identifier('service_id', service), safe='')}"
+            try:
+                self._service_ids[service] = self._call("GET", path, None, read=itemgetter("id"))
+            except (Forbidden, InvalidArgument, NotFound):
+                return service  # the reservation reports what is wrong
+        return self._service_ids[service]
 
     def _reserve_unnamed(self, reserve: Callable[..., Hold], **terms: Any) -> Hold:
         self._check_unnamed()
@@ -171,7 +190,7 @@ class Money(Calls):
         `mark_dispatched` on.
 
         Args:
-            service_id: the service's UUID.
+            service_id: the service's name or id.
             estimate_usd: US dollars, exact. A float is refused. Without it and `units`, what such
                 calls have cost is set aside.
             units: instead of dollars, what the call can use at most, at the service's prices.
@@ -209,7 +228,7 @@ class Money(Calls):
         try:
             return self._dispatch(body)
         except BudgetRefused as refusal:
-            refusal.service_id = service_id
+            refusal.service_id = self._as_in_task(service_id, paid_for)
             if paid_for is not None and refusal.task_status is not None:
                 paid_for.reported = True
             raise
@@ -231,7 +250,7 @@ class Money(Calls):
         hold_id: str,
         amount_usd: Decimal | int | str | None = None,
         *,
-        usage: Units | None = None,
+        usage: Usage | None = None,
     ) -> Settlement:
         """Replace a hold by what was really spent, above the hold as well, and after its end.
 
@@ -256,17 +275,20 @@ class Money(Calls):
         self,
         hold_id: str,
         amount_usd: Decimal | int | str | None,
-        usage: Units | None,
+        usage: Usage | None,
         patience: Patience | None = None,
     ) -> Settlement:
         if (amount_usd is None) == (usage is None):
             raise ValueError("amount_usd or usage must be given, and only one of them")
-        body = {
-            "amount_usd": exact_usd("amount_usd", amount_usd),
-            "usage": None if usage is None else dict(usage),
-        }
-        path, read = _charge_path(hold_id, "settle"), Settlement.from_json
-        return cast(Settlement, self._call("POST", path, body, patience, read=read))
+        path, amount = _charge_path(hold_id, "settle"), exact_usd("amount_usd", amount_usd)
+
+        def send(units: Units | None) -> Settlement:
+            body = {"amount_usd": amount, "usage": units}
+            return cast(
+                Settlement, self._call("POST", path, body, patience, read=Settlement.from_json)
+            )
+
+        return at_known_prices(send, usage)
 
     def settle_later(self, hold_id: str, cost: Cost) -> None:
         """Settle a hold as soon as the API answers again, in the background.
@@ -462,7 +484,7 @@ class Money(Calls):
         asks before.
 
         Args:
-            service_id: the service's UUID.
+            service_id: the service's name or id.
             amount_usd: US dollars, exact, with at most six decimals. A float is refused: it is not
                 exact.
             task: the task the money was spent for, as for `spend`. Where nobody knows, it is

@@ -22,15 +22,15 @@ def seconds_to_wait(refused: object) -> float | None:
             because of such an exception (httpx, requests, the SDKs of OpenAI and Anthropic,
             botocore).
     """
-    for response in _responses(refused):
-        if _status(response) in _BUSY_STATUSES:
-            seconds = _asked_for(_headers(response))
+    for response in responses_of(refused):
+        if status_of(response) in _BUSY_STATUSES:
+            seconds = _asked_for(headers_of(response))
             if seconds is not None and seconds > 0:
                 return seconds
     return None
 
 
-def _responses(refused: object) -> Iterator[Any]:
+def responses_of(refused: object) -> Iterator[Any]:
     """Yield what may be a response: the thing itself, its own, and those of its causes."""
     one: object | None = refused
     for _ in range(_MAX_CAUSES):
@@ -41,7 +41,8 @@ def _responses(refused: object) -> Iterator[Any]:
         one = getattr(one, "__cause__", None)
 
 
-def _status(response: Any) -> int | None:
+def status_of(response: Any) -> int | None:
+    """Return the HTTP status, if this is a response."""
     if isinstance(response, Mapping):  # botocore
         status = _metadata(response).get("HTTPStatusCode")
         return status if isinstance(status, int) else None
@@ -52,7 +53,7 @@ def _status(response: Any) -> int | None:
     return None
 
 
-def _headers(response: Any) -> dict[str, str]:
+def headers_of(response: Any) -> dict[str, str]:
     """Return headers by their names in lower case."""
     if isinstance(response, Mapping):
         found: Any = _metadata(response).get("HTTPHeaders")

@@ -27,8 +27,10 @@ from devart._core.models import Hold, Settlement, Units
 from devart._core.text import one_line, text_of
 from devart._core.threads import InThread
 from devart._core.usd import exact_usd
+from devart._money.provider_errors import was_rejected
 from devart._money.retry_after import seconds_to_wait
 from devart._money.spend_entry import Entry, usd_of_claim
+from devart._money.usage import Usage, units_of
 
 _log = get_logger("devart.spend")
 
@@ -91,9 +93,9 @@ class Spend:
         in_thread: InThread,
         in_use: Callable[[], AbstractContextManager[object]],
     ) -> None:
-        self.service_id = entry.service_id
-        self.delegated_from: str | None = None
-        self.reason: str | None = None
+        self._service_id = entry.service_id
+        self._delegated_from: str | None = None
+        self._reason: str | None = None
         self.hold_id: str | None = None
         self.held_usd: Decimal | None = None
         self.most_usd: Decimal | None = None
@@ -113,6 +115,26 @@ class Spend:
         self._process_id = 0
         # What was asked for, and its key: it may have been made.
         self._unanswered: tuple[object, str] | None = None
+        self._extended = False
+        self._fallback_unnoticed = False
+
+    @property
+    def service_id(self) -> str:
+        """The service that is billed: inside the block, the fallback if one was chosen."""
+        self._fallback_unnoticed = False
+        return self._service_id
+
+    @property
+    def delegated_from(self) -> str | None:
+        """The requested service, if its fallback is billed instead."""
+        self._fallback_unnoticed = False
+        return self._delegated_from
+
+    @property
+    def reason(self) -> str | None:
+        """Why the fallback is billed, if it is."""
+        self._fallback_unnoticed = False
+        return self._reason
 
     def __enter__(self) -> Spend:
         if self.hold_id is not None:
@@ -130,7 +152,7 @@ class Spend:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        self._leave()
+        self._leave(error)
 
     async def __aenter__(self) -> Spend:
         # Cancelled, the thread goes on, and what it holds would be nobody's.
@@ -141,10 +163,10 @@ class Spend:
             raise
 
     async def __aexit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        await self._in_thread(self._leave)
+        await self._in_thread(partial(self._leave, error))
 
     def settle(
-        self, amount: Decimal | int | str | None = None, *, usage: Units | None = None
+        self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> Settlement:
         """Record what was spent: the truth, above what was held as well.
 
@@ -166,7 +188,7 @@ class Spend:
         return self._settle(hold_id, self._told(amount, usage))
 
     def settle_async(
-        self, amount: Decimal | int | str | None = None, *, usage: Units | None = None
+        self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> Coroutine[Any, Any, Settlement]:
         """Do as `settle`, without blocking the event loop; to be awaited.
 
@@ -180,7 +202,7 @@ class Spend:
         self,
         settle: Settle,
         amount: Decimal | int | str | None = None,
-        usage: Units | None = None,
+        usage: Usage | None = None,
     ) -> Settlement:
         """Record what was spent by another call than `settle`'s, which does more at once.
 
@@ -190,7 +212,7 @@ class Spend:
         return self._settle(hold_id, self._told(amount, usage), settle)
 
     def tell(
-        self, amount: Decimal | int | str | None = None, *, usage: Units | None = None
+        self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> None:
         """Note what was spent: the end of the block settles it, unless something does before."""
         self._held_hold()
@@ -256,6 +278,7 @@ class Spend:
         is_again = before is not None and before[0] == asked
         key = before[1] if before is not None and is_again else str(uuid.uuid4())
         self._unanswered = asked, key
+        self._extended = self._extended or more_usd is not None or usage is not None
         try:
             hold = self._money.extend(hold_id, more_usd, usage=usage, ttl=ttl, key=key)
         except BudgetRefused:
@@ -288,7 +311,7 @@ class Spend:
 
         See `Client.defer`.
         """
-        return self._money.defer(self.service_id, seconds, until=until, reason=reason)
+        return self._money.defer(self._service_id, seconds, until=until, reason=reason)
 
     async def defer_async(
         self,
@@ -329,7 +352,7 @@ class Spend:
         try:
             until = self.defer(seconds, reason=reason or _words_of(refused))
         except DevartError as error:
-            _log.warning("service %s was not deferred: %s", self.service_id, error)
+            _log.warning("service %s was not deferred: %s", self._service_id, error)
             return False
         return until is not None
 
@@ -338,9 +361,10 @@ class Spend:
         return await self._in_thread(partial(self.defer_from, refused, reason))
 
     def _note(self, hold: Hold) -> None:
-        self.service_id = hold.service_id
-        self.delegated_from = hold.delegated_from
-        self.reason = hold.reason
+        self._service_id = hold.service_id
+        self._delegated_from = hold.delegated_from
+        self._reason = hold.reason
+        self._fallback_unnoticed = hold.delegated_from is not None
         self._note_size(hold)
 
     def _note_size(self, hold: Hold) -> None:
@@ -353,12 +377,12 @@ class Spend:
             raise RuntimeError("nothing is set aside: settle within the block")
         return self.hold_id
 
-    def _told(self, amount: Decimal | int | str | None, usage: Units | None) -> _Cost:
+    def _told(self, amount: Decimal | int | str | None, usage: Usage | None) -> _Cost:
         """Note what was spent, so that the end of the block knows it whatever happens."""
         self._unspent = False
         if (amount is None) == (usage is None):
             raise ValueError("amount or usage must be given, and only one of them")
-        cost = exact_usd("amount", amount), None if usage is None else dict(usage)
+        cost = exact_usd("amount", amount), units_of(usage)
         if not self._settled:
             self._cost = cost
         return cost
@@ -381,11 +405,23 @@ class Spend:
             self._entry.undo()
             self._let_go()
 
-    def _leave(self) -> None:
+    def _leave(self, error: BaseException | None) -> None:
         try:
+            # An extended hold covers several calls, and the earlier ones were served.
+            if error is not None and not self._extended and was_rejected(error):
+                self._unspent = True
             self._end()
         finally:
             self._let_go()
+        if self._fallback_unnoticed and not (self._unspent and self._cost is None):
+            _log.warning(
+                "Billed fallback service %s instead of %s, but the handler never read "
+                "spend.service_id or spend.delegated_from. If it called the requested model, that "
+                "call was booked at the fallback's price. Choose the model by spend.service_id, or "
+                "use sdk.gateway(task), which calls the fallback itself.",
+                self._service_id,
+                self._delegated_from,
+            )
 
     def _end(self) -> None:
         # A child that was forked within the block leaves it as well, and knows nothing of the cost.

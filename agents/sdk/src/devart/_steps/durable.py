@@ -6,7 +6,7 @@ import contextlib
 import hashlib
 import math
 import uuid
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from decimal import Decimal
 from typing import Any, NoReturn, cast
@@ -18,6 +18,7 @@ from devart._core.json_form import marked
 from devart._core.models import Child, Event, Settlement, StepPermit, Task, Units
 from devart._core.task_in_hand import task_in_hand
 from devart._core.usd import exact_usd
+from devart._money.usage import Usage, at_known_prices
 from devart._steps.steps import Step
 from devart._transport.answers import read_answer
 from devart._transport.calls import Calls
@@ -52,7 +53,14 @@ class Durable(Calls):
     such as the time or a random number, into a step of its own.
     """
 
-    def step(self, key: str, *, effect: str = "idempotent", task: Task[Any] | None = None) -> Step:
+    def step(
+        self,
+        key: str,
+        *,
+        effect: str = "idempotent",
+        task: Task[Any] | None = None,
+        read: Callable[[Any], Any] | None = None,
+    ) -> Step:
         """Make a step of the task: a part of its work that is done once, and then known.
 
         See `Step` for the whole of it.
@@ -66,7 +74,9 @@ class Durable(Calls):
                 `pure` (it only costs again), `idempotent` (the same as once) or `once` (what nobody
                 can take back). Of the last kind one that was begun and not finished does not run
                 again by itself, in this attempt or another: the task asks people, who know or look.
-            task: None for the task in hand, where a handler is running.
+            task: None for the running handler's task.
+            read: converts the stored JSON to the step's result, on the first run and on replay,
+                such as `ChatCompletion.model_validate`. Without it the result is plain JSON.
 
         Raises:
             RuntimeError: no task is named, and this thread knows of none.
@@ -75,8 +85,10 @@ class Durable(Calls):
         """
         if effect not in _EFFECTS:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
+        if read is not None:
+            arguments.function("read", read)
         task = _given_or_in_hand(task)
-        return Step(self, task, _next_key(task, key), effect, self._in_thread)
+        return Step(self, task, _next_key(task, key), effect, self._in_thread, read)
 
     def wait_for_event(
         self,
@@ -191,6 +203,13 @@ class Durable(Calls):
                 StepPermit,
                 self._call("POST", path, body, headers=headers, read=StepPermit.from_json),
             )
+        if (
+            permit.status == "DONE"
+            and headers is not None
+            and isinstance(permit.result, (dict, list))
+        ):
+            # A stored idempotent response has lost the order of its keys.
+            permit = self._call("POST", path, body, read=StepPermit.from_json)
         if permit.status == "ASKED":
             _leave(task, f"people decide about its step {key}")
         return permit
@@ -202,7 +221,7 @@ class Durable(Calls):
         result: Any,
         hold_id: str | None = None,
         amount_usd: Decimal | int | str | None = None,
-        usage: Units | None = None,
+        usage: Usage | None = None,
     ) -> Settlement | None:
         """Keep a step's result, in its JSON form, and settle its hold. `Step.save` does it.
 
@@ -213,9 +232,13 @@ class Durable(Calls):
         if hold_id is not None:
             body["hold_id"] = hold_id
             body["amount_usd"] = exact_usd("amount_usd", amount_usd)
-            body["usage"] = None if usage is None else dict(usage)
         path, read = _step_path(task, key, "complete"), _settlement if hold_id else _nothing
-        return cast("Settlement | None", self._call("POST", path, body, read=read))
+
+        def send(units: Units | None) -> Settlement | None:
+            sent = body if hold_id is None else {**body, "usage": units}
+            return cast("Settlement | None", self._call("POST", path, sent, read=read))
+
+        return at_known_prices(send, usage)
 
     def fail_step(self, task: Task[Any], key: str, error: str) -> None:
         """Keep why a step failed. `Step` does it."""

@@ -24,10 +24,12 @@ from devart._core.errors import (
     TaskWaits,
 )
 from devart._core.logs import get_logger
-from devart._core.models import Settlement, StepPermit, Task, Units
+from devart._core.models import Settlement, StepPermit, Task
 from devart._core.text import text_of
 from devart._core.threads import InThread
+from devart._money.provider_errors import gateway_refusal
 from devart._money.spend import Settle, Spend
+from devart._money.usage import Usage
 from devart._worker.handler import describe_error
 
 _log = get_logger("devart.steps")
@@ -36,6 +38,9 @@ _T = TypeVar("_T")
 
 # Of the megabyte that the API takes, a little is for what is around the result.
 _MAX_RESULT_BYTES = 1024 * 1024 - 16 * 1024
+# Wraps the stored result of a plain function that returned an awaitable. A replay does not call
+# the function, so only this tells it to return an awaitable too.
+_AWAITED = "devart:awaited"
 
 
 class Step:
@@ -73,7 +78,13 @@ class Step:
     """
 
     def __init__(
-        self, api: StepApi, task: Task[Any], key: str, effect: str, in_thread: InThread
+        self,
+        api: StepApi,
+        task: Task[Any],
+        key: str,
+        effect: str,
+        in_thread: InThread,
+        read: Callable[[Any], Any] | None = None,
     ) -> None:
         self.key = key
         self.done = False
@@ -84,13 +95,16 @@ class Step:
         self._task = task
         self._effect = effect
         self._in_thread = in_thread
+        self._read = read
+        self._is_awaited = False
 
     def __enter__(self) -> Step:
         permit = self._begin()
         self.tries = permit.tries
         if permit.status == "DONE":
-            self.done, self.result, self.saved_usd = True, permit.result, permit.cost_usd
-            self._task.step_names.note_done(self.key)
+            self.saved_usd = permit.cost_usd
+            self._note_done()
+            self._note_result(permit.result)
             _log.info(
                 "step %s of task %s is done already, %s USD are not paid again",
                 self.key,
@@ -106,7 +120,7 @@ class Step:
             return
         if error is None:
             self.save()
-        elif not (self._task.reported or isinstance(error, (TaskWaits, LeaseLost))):
+        elif not (self._task.reported or _ended_lease(error)):
             self._fail(error)
 
     async def __aenter__(self) -> Step:
@@ -127,7 +141,7 @@ class Step:
         spend: Spend | None = None,
         *,
         amount: Decimal | int | str | None = None,
-        usage: Units | None = None,
+        usage: Usage | None = None,
     ) -> Settlement | None:
         """Keep the result: from now on no attempt does this step again.
 
@@ -166,7 +180,7 @@ class Step:
             return self._complete(form, spend, amount, usage)
         finally:
             if self.done:
-                self.result = exact_json.decode(text)
+                self._note_result(exact_json.decode(text))
 
     def save_async(
         self,
@@ -174,7 +188,7 @@ class Step:
         spend: Spend | None = None,
         *,
         amount: Decimal | int | str | None = None,
-        usage: Units | None = None,
+        usage: Usage | None = None,
     ) -> Coroutine[Any, Any, Settlement | None]:
         """Do as `save`, without blocking the event loop; to be awaited.
 
@@ -192,13 +206,22 @@ class Step:
         """
         if inspect.iscoroutinefunction(work):
             return cast(_T, self._awaited(work))
-        with self:
+        with contextlib.ExitStack() as block:
+            block.enter_context(self)
             if not self.done:
                 result = work()
                 if inspect.isawaitable(result):
-                    _refuse(result)
+                    self._is_awaited = True
+                    block.pop_all()
+                    return cast(_T, self._finish(result))
                 self.save(result)
-        return cast(_T, self.result)
+        return cast(_T, _ready(self.result) if self._is_awaited else self.result)
+
+    async def _finish(self, awaitable: Awaitable[object]) -> Any:
+        async with contextlib.AsyncExitStack() as block:
+            block.push_async_exit(self)
+            await self.save_async(await awaitable)
+        return self.result
 
     async def _awaited(self, work: Callable[[], Awaitable[object]]) -> Any:
         async with self:
@@ -227,6 +250,7 @@ class Step:
         name = f"the result of step {self.key!r}"
         try:
             form = self._api.json_form(result, name, escape=True)
+            form = {_AWAITED: form} if self._is_awaited else form
             text = exact_json.encode(form)
         except Exception as error:  # of the hook, or of the result itself
             raise StepRefused(f"{name} cannot be kept: {text_of(error)}") from error
@@ -242,7 +266,7 @@ class Step:
         form: Any,
         spend: Spend | None,
         amount: Decimal | int | str | None,
-        usage: Units | None,
+        usage: Usage | None,
     ) -> Settlement | None:
         if spend is None:
             self._keep(form)
@@ -268,6 +292,11 @@ class Step:
             ) from error
         self._note_done()
 
+    def _note_result(self, stored: Any) -> None:
+        if isinstance(stored, dict) and stored.keys() == {_AWAITED}:
+            self._is_awaited, stored = True, stored[_AWAITED]
+        self.result = stored if self._read is None else self._read(stored)
+
     def _note_done(self) -> None:
         self.done = True
         self._task.step_names.note_done(self.key)
@@ -290,9 +319,12 @@ class Step:
             _log.info("step %s is in another state: %s", self.key, refusal)
 
 
-def _refuse(result: object) -> None:
-    if inspect.iscoroutine(result):
-        cast("Coroutine[Any, Any, object]", result).close()
-    raise TypeError(
-        "what a step calls must be an async function, not one that returns an awaitable"
+async def _ready(result: object) -> object:
+    return result
+
+
+def _ended_lease(error: BaseException) -> bool:
+    refusal = gateway_refusal(error)
+    return isinstance(error, (TaskWaits, LeaseLost)) or (
+        refusal is not None and refusal.ended_lease
     )

@@ -21,6 +21,7 @@ from devart._core.version import VERSION
 from devart._transport.answer_size import read_limited
 from devart._transport.answers import read_answer
 from devart._transport.connections import Connections
+from devart._transport.proxies import is_loopback, proxy_variables
 
 _log = get_logger("devart.transport")
 
@@ -94,13 +95,21 @@ class Transport:
             yield
 
     def _connect(self) -> httpx.Client:
-        return httpx.Client(
-            base_url=self.api_url,
-            headers=self._headers,
-            verify=_tls(),
-            # Each task in hand and each long poll needs a connection; none may wait for another's.
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=32),
-        )
+        try:
+            return httpx.Client(
+                base_url=self.api_url,
+                headers=self._headers,
+                verify=_tls(),
+                # Each running task and each long poll needs a connection of its own.
+                limits=httpx.Limits(max_connections=None, max_keepalive_connections=32),
+                # A proxy's loopback is not this machine's.
+                trust_env=not is_loopback(self.api_url),
+            )
+        except (ImportError, ValueError, httpx.InvalidURL) as error:
+            raise ValueError(
+                f"cannot use the proxy in {' or '.join(proxy_variables())}: unset the variable or "
+                "give an http:// proxy. A socks5:// proxy needs `pip install 'httpx[socks]'`"
+            ) from error
 
     def _of_this_process(self) -> Connections:
         if self._connections.inherited:
@@ -259,4 +268,6 @@ def _seconds(header: str | None) -> float | None:
 
 
 def _may_pass(error: DevartError) -> bool:
+    if error.code == "no_gateway":  # a missing setting, although its status is 503
+        return False
     return error.status in _RETRIED_STATUSES or error.code in _NO_VERDICTS

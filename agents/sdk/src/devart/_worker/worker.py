@@ -34,6 +34,9 @@ from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
 from devart._core.text import text_of
+from devart._money.provider_errors import gateway_refusal
+from devart._money.retry_after import seconds_to_wait
+from devart._worker.failures import is_retryable
 from devart._worker.handler import Handler, HandlerRunner, describe_error
 from devart._worker.heartbeat import Heartbeat
 from devart._worker.outcome import Outcome
@@ -352,11 +355,25 @@ class Worker:
         except BudgetRefused as refusal:
             return self._without_money(task, refusal)
         except BaseException as error:  # whatever a handler raises is its task's failure
-            if task.lease_lost.is_set():
-                _log.info("the handler of task %s ended, whose lease is lost", task.id)
-            else:
-                _log.warning("the handler of task %s raised", task.id, exc_info=error)
-            return Outcome(error=describe_error(error))
+            return self._failed(task, error)
+
+    def _failed(self, task: Task, error: BaseException) -> Outcome | None:
+        refusal = gateway_refusal(error)
+        if refusal is not None and refusal.task_status is not None:
+            _log.info("task %s is over budget and is now %s", task.id, refusal.task_status)
+            task.reported = True
+            return Outcome()
+        if refusal is not None and refusal.code in ("stopped", "paused"):
+            self._put_off(task, f"its model calls are {refusal.code}")
+            return None
+        if refusal is not None and refusal.ended_lease:
+            task.lease_lost.set()
+        if task.lease_lost.is_set():
+            _log.info("the handler of task %s ended after its lease was lost", task.id)
+        else:
+            _log.warning("the handler of task %s raised", task.id, exc_info=error)
+        wait = seconds_to_wait(error) if refusal is not None else None
+        return Outcome(None, describe_error(error), is_retryable(error), wait)
 
     def _run_handler(self, task: Task) -> object:
         try:
@@ -373,7 +390,9 @@ class Worker:
             return None
         # Says all that there is to say; a task that waits for budget is reported.
         _log.warning("no money for task %s: %s", task.id, refusal)
-        return Outcome(error=str(refusal), retry_after=_seconds_until(refusal.deferred_until))
+        return Outcome(
+            None, str(refusal), is_retryable(refusal), _seconds_until(refusal.deferred_until)
+        )
 
     def _put_off(self, task: Task, reason: str) -> None:
         """Leave a task that may not go on for a while to be given back."""

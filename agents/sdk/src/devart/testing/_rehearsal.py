@@ -63,6 +63,9 @@ class Rehearsal:
             (`@@ -1 +1,2 @@` and lines), by the paths of their files.
         commands: what a command in a sandbox comes to: what it writes, as a text, or a
             `CommandResult`. By default each goes well and writes nothing.
+        gateway: what `sdk.gateway` returns: the arguments for your model client, such as the
+            `base_url` and `api_key` of a mock, or an `http_client` with a mock transport. These
+            calls are not metered or replayed.
 
     Attributes:
         sdk: what the handler calls in the place of its `AgentSDK`.
@@ -85,8 +88,9 @@ class Rehearsal:
         people: Callable[[Mapping[str, Any]], str] = lambda _: "approve",
         patches: Mapping[str, str] | None = None,
         commands: Commands = lambda _: "",
+        gateway: Mapping[str, Any] | None = None,
     ) -> None:
-        self.sdk: AgentSDK = _Stage(self._answer)
+        self.sdk: AgentSDK = _Stage(self._answer, gateway)
         self.async_sdk = AsyncAgentSDK(_URL, _KEY)
         self.async_sdk.sdk = self.sdk
         self.steps: dict[str, Any] = {}
@@ -302,9 +306,17 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
 class _Stage(AgentSDK):
     """An SDK whose calls are answered here."""
 
-    def __init__(self, answer: Callable[[str, Mapping[str, Any]], Any]) -> None:
+    def __init__(
+        self, answer: Callable[[str, Mapping[str, Any]], Any], gateway: Mapping[str, Any] | None
+    ) -> None:
         super().__init__(_URL, _KEY)
         self._answer = answer
+        self._gateway = gateway
+
+    def gateway(self, task: Task[Any] | None = None) -> Any:
+        if self._gateway is None:
+            raise RuntimeError("the handler calls sdk.gateway(): pass Rehearsal(gateway={...})")
+        return dict(self._gateway)
 
     def _call(
         self,

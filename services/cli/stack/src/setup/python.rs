@@ -31,7 +31,7 @@ pub fn ensure(
     if !same_base(&have, &wanted) {
         make_venv(&venv, log)?;
     }
-    let extras = if with_tests { "[dev]" } else { "" };
+    let extras = if with_tests { "[dev]" } else { "[openai]" };
     let mut install = Command::new(venv.join("bin/pip"));
     install
         .args([
