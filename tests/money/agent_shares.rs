@@ -84,8 +84,19 @@ async fn requests_at_the_same_moment_take_no_more() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_agent_leaves_others_a_tenth_of_a_service_unless_people_say_otherwise() -> Result<()> {
+async fn by_default_an_agent_may_hold_a_whole_budget_beside_other_agents() -> Result<()> {
     let db = Database::create().await?;
+    let (agent, _other) = (db.agent(&[]).await?, db.agent(&[]).await?);
+    let id = service(&db.owner, "model", "100").await?;
+    hold_of(&reserve(&db, &agent, id, 100).await?);
+    audit(&db.owner).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn at_90_percent_an_agent_leaves_others_a_tenth_of_a_service() -> Result<()> {
+    let db = Database::create().await?;
+    db.set("max_held_percent", json!(90)).await?;
     let (agent, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;
     assert_eq!(reserve(&db, &agent, id, 91).await?["code"], "too_much_held");

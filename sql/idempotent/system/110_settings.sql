@@ -80,7 +80,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'How much an agent may have set aside at once, over all services, in US dollars; 1000000000: '
      'as much as there is. Less makes requests of one agent wait for each other.',
      '{"type": "number", "unit": "US dollars", "minimum": 0, "maximum": 1000000000}'),
-    ('max_held_percent', '90',
+    ('max_held_percent', '100',
      'How much of a service''s hard limit an agent may have set aside at once while others are in '
      'service, in percent; 100: all of it.',
      '{"type": "number", "unit": "percent", "minimum": 1, "maximum": 100}'),

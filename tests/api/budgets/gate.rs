@@ -1,12 +1,14 @@
 //! Money is asked for, settled and released; a refusal says what would do.
 
 use anyhow::{Context, Result};
+use reqwest::Method;
 use serde_json::json;
 use uuid::Uuid;
 
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{audit, service, standing, usd};
+use crate::support::http::send;
 
 #[tokio::test]
 async fn money_is_asked_for_settled_and_released() -> Result<()> {
@@ -154,5 +156,30 @@ async fn what_is_unused_is_released_in_one_step_and_what_is_in_use_is_not() -> R
     }
     assert_eq!(standing(&db.owner, id).await?.held_usd, usd("1"));
     audit(&db.owner).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_charge_over_the_limit_is_refused_for_sdks_that_expect_that() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let http = api.agent(&db.agent(&[]).await?);
+    for (client, body, status) in [
+        ("devart-python/0.1.0", json!({"amount_usd": 2}), 402),
+        ("devart-python/0.2.0", json!({"amount_usd": 2}), 402),
+        (
+            "devart-python/0.2.0",
+            json!({"amount_usd": 2, "spent": true}),
+            200,
+        ),
+        ("devart-python/0.3.0", json!({"amount_usd": 2}), 200),
+        ("devart-python/0.10.0", json!({"amount_usd": 2}), 200),
+        ("curl/8.0", json!({"amount_usd": 2}), 200),
+    ] {
+        let id = service(&db.owner, &Uuid::now_v7().to_string(), "1").await?;
+        let request = http.request(Method::POST, &format!("/api/services/{id}/charges"));
+        let response = send(request.header("user-agent", client).json(&body)).await?;
+        assert_eq!(response.status, status, "{client} {body}");
+    }
     Ok(())
 }

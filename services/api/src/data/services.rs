@@ -177,7 +177,7 @@ pub async fn charge(
         .bind(charge.amount_usd)
         .bind(charge.task_id)
         .bind(&charge.idempotency_key)
-        .bind(charge.spent)
+        .bind(charge.spent.unwrap_or(true))
         .fetch_one(db.connection)
         .await?;
     Ok(outcome)

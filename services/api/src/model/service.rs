@@ -218,10 +218,10 @@ pub struct NewCharge {
     #[schema(min_length = 1, max_length = 200)]
     pub idempotency_key: Option<String>,
     /// Whether the money is gone already: then no limit refuses the charge, and what crosses one
-    /// suspends the service. False: it is about to be, if there is room for it.
-    #[serde(default = "yes")]
-    #[schema(default = true)]
-    pub spent: bool,
+    /// suspends the service. False: it is about to be, if there is room for it. Defaults to false
+    /// for versions 0.1 and 0.2 of the Python SDK, which expect a refusal over the limit.
+    #[schema(default = true, nullable = false)]
+    pub spent: Option<bool>,
 }
 
 /// What came of a charge.

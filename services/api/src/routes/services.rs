@@ -1,7 +1,8 @@
 //! Services that cost money.
 
 use axum::Json;
-use axum::http::StatusCode;
+use axum::http::header::USER_AGENT;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use serde_json::json;
 use utoipa_axum::router::OpenApiRouter;
@@ -149,9 +150,12 @@ async fn defer(Id(id): Id, change: Change<Deferral>) -> ApiResult<Response> {
         Problems,
     ),
 )]
-async fn charge(Id(id): Id, change: Change<NewCharge>) -> ApiResult<Response> {
+async fn charge(Id(id): Id, headers: HeaderMap, change: Change<NewCharge>) -> ApiResult<Response> {
     change
-        .call(async |db, charge| {
+        .call(async |db, mut charge| {
+            if charges_before_spending(&headers) {
+                charge.spent.get_or_insert(false);
+            }
             let outcome = data::services::charge(db, id, &charge).await?;
             if outcome.success {
                 Reply::ok(&outcome)
@@ -160,6 +164,13 @@ async fn charge(Id(id): Id, change: Change<NewCharge>) -> ApiResult<Response> {
             }
         })
         .await
+}
+
+/// Whether the client is a Python SDK whose `charge()` asks for permission to spend.
+fn charges_before_spending(headers: &HeaderMap) -> bool {
+    let client = headers.get(USER_AGENT).and_then(|it| it.to_str().ok());
+    let version = client.and_then(|it| it.strip_prefix("devart-python/"));
+    version.is_some_and(|it| it.starts_with("0.1.") || it.starts_with("0.2."))
 }
 
 fn refusal(outcome: &ChargeOutcome) -> ApiError {
