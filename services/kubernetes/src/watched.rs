@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use devart_kit::reconnect::Pauses;
-use futures::StreamExt;
+use futures::TryStreamExt;
 use kube::Api;
-use kube::api::{ListParams, WatchEvent, WatchParams};
+use kube::runtime::watcher::{self, Event, watcher};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use uuid::Uuid;
@@ -21,16 +21,14 @@ use crate::refusal::in_words;
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
-/// For an answer to begin, a page of a list included.
+/// For a page of the list to arrive.
 const ANSWER: Duration = Duration::from_secs(30);
 
-/// So many objects come at once.
-const PAGE: u32 = 500;
+/// After so long without a change the objects are listed again: a request may hang unanswered.
+const QUIET: Duration = Duration::from_secs(120);
 
-/// The cluster ends each watch after so many seconds, and we soon after it: a network that was cut
-/// says nothing.
+/// The cluster ends each watch after so many seconds.
 const WATCH: u32 = 60;
-const SILENCE: Duration = Duration::from_secs(75);
 
 /// The cluster has forgotten the version that was asked for.
 const GONE: u16 = 410;
@@ -116,21 +114,23 @@ impl<T: Clone> Watched<T> {
         T: From<K>,
     {
         let mut pauses = Pauses::new(FIRST_PAUSE, LONGEST_PAUSE);
-        let mut version = None;
         loop {
             let began_at = Instant::now();
-            version = match self.listen(&objects, version).await {
-                Ok(version) => Some(version),
-                Err(error) => {
-                    self.note::<K>(error);
-                    None
-                }
-            };
+            if let Err(error) = self.listen(objects.clone()).await {
+                self.note::<K>(error);
+            }
             sleep(pauses.after(began_at.elapsed())).await;
         }
     }
 
-    fn note<K: Kind>(&self, error: kube::Error) {
+    fn note<K: Kind>(&self, error: watcher::Error) {
+        let error = match error {
+            watcher::Error::InitialListFailed(error)
+            | watcher::Error::WatchStartFailed(error)
+            | watcher::Error::WatchFailed(error) => error,
+            watcher::Error::WatchError(status) => kube::Error::Api(status),
+            other => kube::Error::Service(other.into()),
+        };
         let code = match &error {
             kube::Error::Api(status) => status.code,
             _ => 0,
@@ -148,99 +148,52 @@ impl<T: Clone> Watched<T> {
         self.hearing.send_replace(Hearing::Lost(words));
     }
 
-    /// Takes in all that changes after a version; what there is, if none is known. Gives the
-    /// version from which to go on when the cluster has told enough for once.
-    async fn listen<K: Kind>(
-        &self,
-        objects: &Api<K>,
-        version: Option<String>,
-    ) -> kube::Result<String>
+    /// Lists the objects, then applies each change until the first error.
+    async fn listen<K: Kind>(&self, objects: Api<K>) -> Result<(), watcher::Error>
     where
         T: From<K>,
     {
-        let mut version = match version {
-            Some(version) => version,
-            None => self.list(objects).await?,
-        };
-        let wanted = WatchParams::default().labels(OURS).timeout(WATCH);
-        let events = in_time(ANSWER, objects.watch(&wanted, &version)).await?;
-        self.hearing.send_replace(Hearing::Good);
-        let mut events = std::pin::pin!(events);
-        let end = Instant::now() + SILENCE;
-        while let Some(event) = timeout_at(end, events.next()).await? {
-            version = self.take(event?)?;
-        }
-        Ok(version)
-    }
-
-    /// Gives the version of the list.
-    async fn list<K: Kind>(&self, objects: &Api<K>) -> kube::Result<String>
-    where
-        T: From<K>,
-    {
-        let mut there = HashMap::new();
-        let mut wanted = ListParams::default().labels(OURS).limit(PAGE);
+        let wanted = watcher::Config::default().labels(OURS).timeout(WATCH);
+        let mut events = std::pin::pin!(watcher(objects, wanted));
+        let mut listed = HashMap::new();
+        let mut limit = ANSWER;
         loop {
-            let page = in_time(ANSWER, objects.list(&wanted)).await?;
-            let parts = page.items.into_iter().filter_map(part);
-            there.extend(parts.map(|(id, part)| (id, part.into())));
-            match page.metadata.continue_.filter(|it| !it.is_empty()) {
-                Some(next) => wanted = wanted.continue_token(&next),
-                None => {
-                    *self.seen() = there;
-                    self.news.notify_one();
-                    return Ok(page.metadata.resource_version.unwrap_or_default());
+            let event = match timeout(limit, events.try_next()).await {
+                Ok(Ok(Some(event))) => event,
+                Ok(Err(error)) => return Err(error),
+                Err(_) if limit == ANSWER => return Err(timed_out()),
+                Ok(Ok(None)) | Err(_) => return Ok(()),
+            };
+            match event {
+                Event::Init => listed.clear(),
+                Event::InitApply(object) => listed.extend(part(object)),
+                Event::InitDone => {
+                    *self.seen() = std::mem::take(&mut listed);
+                    self.hearing.send_replace(Hearing::Good);
+                    limit = QUIET;
+                }
+                Event::Apply(object) => self.seen().extend(part(object)),
+                Event::Delete(object) => {
+                    if let Some((id, _)) = part::<K, T>(object) {
+                        self.seen().remove(&id);
+                    }
                 }
             }
-        }
-    }
-
-    /// Gives the version after this event.
-    fn take<K: Kind>(&self, event: WatchEvent<K>) -> kube::Result<String>
-    where
-        T: From<K>,
-    {
-        let (object, is_there) = match event {
-            WatchEvent::Added(object) | WatchEvent::Modified(object) => (object, true),
-            WatchEvent::Deleted(object) => (object, false),
-            WatchEvent::Bookmark(mark) => return Ok(mark.metadata.resource_version),
-            WatchEvent::Error(status) => return Err(kube::Error::Api(status)),
-        };
-        let version = object.meta().resource_version.clone().unwrap_or_default();
-        if let Some((id, object)) = part(object) {
-            match is_there {
-                true => self.seen().insert(id, object.into()),
-                false => self.seen().remove(&id),
-            };
             self.news.notify_one();
         }
-        Ok(version)
     }
 }
 
 /// An object and the sandbox that it belongs to. What has another name is none of ours, whatever
 /// labels somebody gave it; nor is one whose name writes an id in another way.
-fn part<K: Kind>(object: K) -> Option<(Uuid, K)> {
+fn part<K: Kind, T: From<K>>(object: K) -> Option<(Uuid, T)> {
     let name = object.meta().name.as_ref()?;
     let id: Uuid = name.parse().ok()?;
     let is_ours = id.to_string() == *name;
-    is_ours.then_some((id, object))
+    is_ours.then(|| (id, object.into()))
 }
 
-async fn in_time<T>(
-    limit: Duration,
-    work: impl Future<Output = kube::Result<T>>,
-) -> kube::Result<T> {
-    timeout(limit, work)
-        .await
-        .unwrap_or_else(|_| Err(timed_out()))
-}
-
-async fn timeout_at<T>(end: Instant, work: impl Future<Output = T>) -> kube::Result<T> {
-    let done = tokio::time::timeout_at(end, work).await;
-    done.map_err(|_| timed_out())
-}
-
-fn timed_out() -> kube::Error {
-    kube::Error::Service(std::io::Error::from(std::io::ErrorKind::TimedOut).into())
+fn timed_out() -> watcher::Error {
+    let error = std::io::Error::from(std::io::ErrorKind::TimedOut);
+    watcher::Error::InitialListFailed(kube::Error::Service(error.into()))
 }

@@ -3,15 +3,14 @@
 use std::fmt::{self, Display, Formatter};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use ipnet::{IpNet, Ipv4Net, Ipv6Net};
+
 /// How each address of IPv4 begins as a gateway from IPv6 has it.
 const GATEWAY: u128 = 0x0064_ff9b_0000_0000_0000_0000;
 
 /// All addresses that begin with the same bits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Network {
-    address: IpAddr,
-    bits: u32,
-}
+pub struct Network(IpNet);
 
 /// What is a machine's own wherever it is: itself, its link, and where clouds (Azure, Alibaba,
 /// Amazon and Google) tell it who it is and what it may. No sandbox reaches it. The database refuses
@@ -48,30 +47,29 @@ pub const PRIVATE: [Network; 12] = [
 ];
 
 /// Whoever lists a network with fewer bits means the internet.
-const INTERNET: u32 = 7;
+const INTERNET: u8 = 7;
 
-const fn v4([a, b, c, d]: [u8; 4], bits: u32) -> Network {
-    let address = IpAddr::V4(Ipv4Addr::new(a, b, c, d));
-    Network { address, bits }
+const fn v4([a, b, c, d]: [u8; 4], bits: u8) -> Network {
+    Network(IpNet::V4(Ipv4Net::new_assert(
+        Ipv4Addr::new(a, b, c, d),
+        bits,
+    )))
 }
 
-const fn v6([a, b, c, d, e, f, g, h]: [u16; 8], bits: u32) -> Network {
-    let address = IpAddr::V6(Ipv6Addr::new(a, b, c, d, e, f, g, h));
-    Network { address, bits }
+const fn v6([a, b, c, d, e, f, g, h]: [u16; 8], bits: u8) -> Network {
+    let address = Ipv6Addr::new(a, b, c, d, e, f, g, h);
+    Network(IpNet::V6(Ipv6Net::new_assert(address, bits)))
 }
 
 impl Network {
     /// As in 10.0.0.0/8; none for what is no network.
     pub fn read(text: &str) -> Option<Self> {
-        let (address, bits) = text.split_once('/')?;
-        let (address, bits): (IpAddr, u32) = (address.parse().ok()?, bits.parse().ok()?);
-        let most = if address.is_ipv4() { 32 } else { 128 };
-        (bits <= most).then_some(Self { address, bits })
+        text.parse().ok().map(Self)
     }
 
     /// Whether it is so wide that whoever lists it means the internet.
     pub fn is_internet(self) -> bool {
-        self.bits < INTERNET
+        self.0.prefix_len() < INTERNET
     }
 
     /// Whether whoever lists it means this address: not what is a machine's own, and nothing private
@@ -82,48 +80,37 @@ impl Network {
 
     /// Whether an address is in it.
     pub fn contains(self, address: IpAddr) -> bool {
-        match (self.address, address) {
-            (IpAddr::V4(own), IpAddr::V4(other)) => {
-                let differ = own.to_bits() ^ other.to_bits();
-                differ.leading_zeros() >= self.bits
-            }
-            (IpAddr::V6(own), IpAddr::V6(other)) => {
-                let differ = own.to_bits() ^ other.to_bits();
-                differ.leading_zeros() >= self.bits
-            }
-            _ => false,
-        }
+        self.0.contains(&address)
     }
 
     /// The same network as a gateway from IPv6 to IPv4 has it; none for one of IPv6.
     pub fn behind_gateway(self) -> Option<Self> {
-        let IpAddr::V4(address) = self.address else {
+        let IpAddr::V4(address) = self.0.addr() else {
             return None;
         };
         let address = (GATEWAY << 32) | u128::from(address.to_bits());
-        Some(Self {
-            address: IpAddr::V6(Ipv6Addr::from_bits(address)),
-            bits: self.bits + 96,
-        })
+        Some(v6(
+            Ipv6Addr::from_bits(address).segments(),
+            self.0.prefix_len() + 96,
+        ))
     }
 
     /// Whether another one is a part of it.
     pub fn is_around(self, other: Self) -> bool {
-        self.bits < other.bits && self.contains(other.address)
+        self.0.prefix_len() < other.0.prefix_len() && self.0.contains(&other.0)
     }
 }
 
 /// That address alone.
 impl From<IpAddr> for Network {
     fn from(address: IpAddr) -> Self {
-        let bits = if address.is_ipv4() { 32 } else { 128 };
-        Self { address, bits }
+        Self(address.into())
     }
 }
 
 impl Display for Network {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}/{}", self.address, self.bits)
+        self.0.fmt(formatter)
     }
 }
 

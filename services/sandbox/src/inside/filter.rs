@@ -3,6 +3,9 @@
 //! A network of its own does not hold sockets to the host of a virtual machine, keys are everybody's,
 //! and memory that belongs to no process is counted for none. Bubblewrap's own process in there has
 //! neither this filter nor limits: whoever got into it would be rid of both.
+//!
+//! The program is written by hand because `seccompiler` cannot refuse a range of call numbers, which
+//! is what closes the x32 ABI, and has one error code per filter.
 
 use std::io;
 
