@@ -5,12 +5,14 @@
 //! the end, when [`failure`] tells it.
 
 use std::fmt::Arguments;
+use std::fs::File;
 use std::io::{Error, ErrorKind, Write};
-use std::sync::OnceLock;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use devart_kit::invisible::{is_invisible, is_joiner};
 
 static FAILURE: OnceLock<String> = OnceLock::new();
+static DIVERTED: Mutex<Option<File>> = Mutex::new(None);
 
 /// Prints a line to standard output.
 #[macro_export]
@@ -70,6 +72,30 @@ fn is_hidden(character: char) -> bool {
 
 /// Prints without a line's end, at once, and as it is: for what devart itself tells the terminal.
 pub fn print(text: &str) {
+    match diverted().as_mut() {
+        Some(file) => note(file.write_all(text.as_bytes())),
+        None => to_terminal(text),
+    }
+}
+
+/// Sends standard output to a file, or with `None` to the terminal again.
+pub fn divert(file: Option<File>) {
+    *diverted() = file;
+}
+
+/// Prints a line that reaches the terminal also while output is diverted.
+pub fn headline(text: &str) {
+    line(format_args!("{text}"));
+    if diverted().is_some() {
+        to_terminal(&format!("{}\n", shown(text)));
+    }
+}
+
+fn diverted() -> MutexGuard<'static, Option<File>> {
+    DIVERTED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn to_terminal(text: &str) {
     let mut output = std::io::stdout().lock();
     let printed = output.write_all(text.as_bytes());
     note(printed.and_then(|()| output.flush()));

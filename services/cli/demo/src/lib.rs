@@ -32,10 +32,12 @@ mod services;
 mod steps;
 mod workflow;
 
+use std::fs::File;
+
 use anyhow::{Context, Result};
-use devart_common::database;
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
+use devart_common::{database, output};
 use devart_operator::api::Api;
 use devart_operator::commands::token;
 use devart_operator::people::Role;
@@ -69,7 +71,8 @@ pub async fn run(layout: &Layout) -> Result<()> {
     present::run(layout, &admin, &supervisor).await
 }
 
-/// Runs the demo at the end of `devart up`, unless the database has tasks already.
+/// Runs the demo at the end of `devart up`, unless the database has tasks already. The terminal gets
+/// one screen of it, the log `demo` all.
 pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
     let mut connection = database::connect(database_url)
         .await
@@ -86,5 +89,12 @@ pub async fn first_start(layout: &Layout, database_url: &str) -> Result<()> {
         say!("{history}\n");
     }
     connection.close().await.context("closing the connection")?;
-    run(layout).await.context("the demo failed")
+    let log = layout.log_file("demo");
+    let file = File::create(&log).with_context(|| format!("writing {}", log.display()))?;
+    output::divert(Some(file));
+    let outcome = run(layout).await;
+    output::divert(None);
+    outcome.with_context(|| format!("the demo failed; its steps are in {}", log.display()))?;
+    say!("\n`make demo` runs it again and prints every step.");
+    Ok(())
 }

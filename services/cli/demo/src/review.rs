@@ -107,7 +107,7 @@ async fn apply_workflow(layout: &Layout, api: &Api, steps: &Steps) -> Result<()>
 
 /// Posts the pull request as GitHub would; gives the first task that it became.
 async fn deliver(cast: &Cast<'_>, delivery: &Delivery, secret: &str) -> Result<Value> {
-    cast.steps.say(&format!(
+    cast.steps.headline(&format!(
         "GitHub delivers pull_request.opened: {} (signed, delivery {})",
         delivery.subject, delivery.id
     ));
@@ -160,7 +160,7 @@ async fn killed_in_the_middle(cast: &Cast<'_>, run: &mut Run<'_>) -> Result<()> 
     let path = format!("/api/tasks/{task_id}/steps");
     let step = cast.admin.get(&path).await?["items"][0].take();
     ensure!(step["status"] == "DONE", "it has saved no step: {step}");
-    cast.steps.say(&format!(
+    cast.steps.headline(&format!(
         "kill -9: {} dies in the middle of summary; it had paid {} USD for the step {}",
         agent.name, step["cost_usd"], step["key"]
     ));
@@ -189,7 +189,8 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
         .await?;
     let saved = process.said_of("not paid again");
     let saved = saved.context("the second attempt has paid again")?;
-    cast.steps.say(&format!("the other agent says: {saved}"));
+    cast.steps
+        .headline(&format!("the other agent says: {saved}"));
     let action = text(&asked, "action")?;
     cast.steps.say(&format!(
         "people are asked whether exactly this may be published:\n{}",
@@ -198,7 +199,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
     let path = format!("/api/approvals/{}/decision", text(&asked, "id")?);
     let yes = json!({"decision": "approve"});
     let decided = cast.supervisor.post(&path, &yes).await?;
-    cast.steps.say(&format!(
+    cast.steps.headline(&format!(
         "a supervisor says yes: it is {}",
         text(&decided, "status")?
     ));
@@ -206,7 +207,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
         Ok((run["status"] == "COMPLETED").then_some(()))
     })
     .await?;
-    cast.steps.say("the run is COMPLETED");
+    cast.steps.headline("the run is COMPLETED");
     match &cast.pull_request {
         Some(pull_request) => show(pull_request, &action, cast.steps).await,
         None => {
@@ -244,7 +245,7 @@ async fn show(pull_request: &PullRequest, approved: &str, steps: &Steps) -> Resu
         ));
     }
     for check in &seen.checks {
-        steps.say(&format!(
+        steps.headline(&format!(
             "its check {} has ended: {}, {}",
             check.name,
             check

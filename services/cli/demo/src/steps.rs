@@ -2,6 +2,8 @@
 
 use std::time::Instant;
 
+use devart_common::output;
+
 /// Prints steps with the time since the start.
 pub struct Steps {
     started: Instant,
@@ -10,7 +12,8 @@ pub struct Steps {
 impl Steps {
     /// Prints the title; time counts from here.
     pub fn begin(title: &str) -> Self {
-        say!("{title}\n");
+        output::headline(title);
+        say!("");
         Self {
             started: Instant::now(),
         }
@@ -18,7 +21,16 @@ impl Steps {
 
     /// Prints a step.
     pub fn say(&self, text: &str) {
-        say!("  {:>6.2} s  {text}", self.started.elapsed().as_secs_f64());
+        say!("{}", self.timed(text));
+    }
+
+    /// Prints a step that the first start shows too.
+    pub fn headline(&self, text: &str) {
+        output::headline(&self.timed(text));
+    }
+
+    fn timed(&self, text: &str) -> String {
+        format!("  {:>6.2} s  {text}", self.started.elapsed().as_secs_f64())
     }
 }
 
