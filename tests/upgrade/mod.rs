@@ -1,6 +1,7 @@
 //! A database of an earlier version, with rows in it, becomes one of this version.
 //!
-//! `0.1.0.sql.gz` is what that version's `devart schema` printed, and so on. Tests that a fresh database is
+//! `0.1.0.sql.gz` is what that version's `devart schema` printed, and so on;
+//! `0.3.0.sql.gz` also has the rows that its demo left. Tests that a fresh database is
 //! right say nothing of what an old one keeps: a function under an old signature would still be
 //! there, and a way around every rule that its successor got.
 
@@ -39,6 +40,39 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
     assert_eq!(title(&db, claimed.task_id).await?, "waits");
     assert_eq!(status(&db, "too deep").await?, "FAILED");
     assert_eq!(status(&db, "depends").await?, "BLOCKED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_database_with_rows_of_every_feature_keeps_each_value() -> Result<()> {
+    let db = Database::empty().await?;
+    install(&mut db.session().await?, "0.3.0").await?;
+    let before = snapshot::rows(&db.owner).await?;
+    migrate(&db.url()).await?;
+
+    assert_like_a_fresh_one(&db).await?;
+    let filled = before.iter().filter(|(_, rows)| !rows.is_empty());
+    assert!(filled.count() > 40, "the dump has rows");
+    for (table, rows) in &before {
+        if table == "devart_private.idempotent_files" {
+            continue;
+        }
+        // A row may have more columns now, and a table more rows.
+        let lost = format!(
+            "with kept as materialized (select to_jsonb(t) as r from {table} t)
+             select old::text from unnest($1::text[]::jsonb[]) old
+             where not exists (select from kept where r @> old) limit 1"
+        );
+        let lost: Option<String> = sqlx::query_scalar(AssertSqlSafe(lost))
+            .bind(rows)
+            .fetch_optional(&db.owner)
+            .await?;
+        assert_eq!(lost, None, "{table}");
+    }
+    let agent = db.agent(&["after-upgrade"]).await?;
+    let create = "select devart.create_task('new', required_capabilities => '{after-upgrade}')";
+    sqlx::query(create).execute(&db.owner).await?;
+    claim(&db.owner, agent.id).await?.context("a task to do")?;
     Ok(())
 }
 

@@ -1,0 +1,1 @@
+//! Third-party programs with large downloads. Only `make test-real` runs these.
