@@ -1,8 +1,7 @@
 """What `cargo deny` says of our crates without the network: licences, doubles, bans and sources.
 
 `devart setup --tests` brings the program where there is micromamba. Elsewhere this ends with 77, as
-whatever could not be tried, and `tests/check/run` says at its end that nobody looked. Then there is
-still `crates.py`, which knows the crates of this platform alone.
+whatever could not be tried, and `tests/check/run` says at its end that nobody looked.
 """
 
 from __future__ import annotations
@@ -18,8 +17,7 @@ from repository import ROOT
 NOT_TO_BE_HAD = 77
 _NAME = "cargo-deny"
 _CHECKS = ("licenses", "bans", "sources")
-# `crates.py` compares the reasons for second versions with Cargo.lock, which has crates that no
-# platform takes.
+# `deny.toml` may excuse second versions of crates that no platform takes.
 _LEFT_TO_OTHERS = ("unmatched-skip", "unnecessary-skip")
 
 

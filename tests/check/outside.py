@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from repository import Finding, files, read, report
 
 _OUTSIDE = re.compile(
-    r"(?<![\w./-])(?:\.\./)*(?:shared/)?design/[\w-]+\.md|(?:\.\./)+shared/|/tmp/h/"
+    r"(?<![\w./-])(?:\.\./)*shared/design/[\w-]+\.md|(?:\.\./)+shared/|/tmp/h/"
     # In a sandbox, /work is the working folder.
     r"|(?<![\w.])/work/(?:shared|main|fresh|w|i\d+)\b"
 )
@@ -24,7 +24,7 @@ _RELEASED = (
     "supabase/schema.sql",
 )
 # They name what they look for.
-_OWN = ("tests/check/outside.py", "tests/check/test_outside.py")
+_OWN = ("tests/check/outside.py",)
 
 
 def in_text(path: str, text: str) -> Iterator[Finding]:

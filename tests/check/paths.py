@@ -13,7 +13,6 @@ from repository import Finding, files, read, report
 _SUFFIXES = "json|md|py|rs|sql|toml|yaml|yml"
 # Released SQL never changes, not even its comments; `supabase/schema.sql` is made of it.
 _RELEASED = ("sql/incremental/", "supabase/schema.sql")
-_CHECKS = "tests/check/test_"
 
 
 class Paths:
@@ -44,7 +43,7 @@ def findings() -> Iterator[Finding]:
     known = files()
     paths = Paths(known)
     for path in known:
-        if path.endswith(".md") or path.startswith((*_RELEASED, _CHECKS)):
+        if path.endswith(".md") or path.startswith(_RELEASED):
             continue
         if (text := read(path)) is not None:
             yield from paths.in_text(path, text)

@@ -26,7 +26,6 @@ _OTHERS = (
     "supabase/schema.sql",
     "tests/knowledge/judged.json",
     "tests/check/words.py",
-    "tests/check/test_words.py",
 )
 
 
