@@ -3,7 +3,10 @@ export CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/devart/target
 DEVART = $(CARGO_TARGET_DIR)/release/devart
 # Most tests wait most of the time: for leases, for servers, for each other.
 export RUST_TEST_THREADS ?= $(shell nproc | awk '{ print $$1 < 4 ? 4 : $$1 }')
-.PHONY: up down demo test test-assertions extension-sql check fmt bench devart
+# The tests of `make test-slow` and `make test-real`, as filters on names.
+SLOW = $(shell grep -v '^\#' tests/slow.txt)
+REAL = real::
+.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt bench devart
 
 # A working control plane, from nothing. `devart up --foreground` stays in front.
 up: devart
@@ -16,16 +19,27 @@ down: devart
 demo: devart
 	$(DEVART) demo
 
-# Installs what the tests need, then runs all of them; with TESTS=lease:: those whose names have that.
+# Installs what the tests need, then runs the unit tests and every feature end to end. With
+# TESTS=lease:: it runs the tests of any lane whose names have that.
 # DEVART_PG=17 or DEVART_PG=/path/of/pg_config chooses another installed PostgreSQL than the newest of
 # Debian's packages.
 test: devart
 	$(DEVART) setup --tests
-	cargo test --release --locked $(if $(TESTS),-- $(TESTS))
+	cargo test --release --locked --no-fail-fast -- $(or $(TESTS),$(addprefix --skip ,$(SLOW) $(REAL)))
+
+# Chaos, model tests, race loops, hostile-value sweeps, installation and Kubernetes.
+test-slow: devart
+	$(DEVART) setup --tests
+	cargo test --release --locked --no-fail-fast -- $(SLOW) --skip $(REAL)
+
+# Third-party programs with large downloads. Needs micromamba.
+test-real: devart
+	$(DEVART) setup --tests
+	cargo test --release --locked --test devart -- $(REAL)
 
 # The same with a PostgreSQL that checks itself while it runs; builds it at the first time.
 test-assertions: devart
-	$(DEVART) with-assertions $(MAKE) test
+	$(DEVART) with-assertions $(MAKE) test test-slow
 
 # Writes pg_devart/sql/ from the library, after a change of a native function's signature.
 extension-sql: devart
@@ -51,4 +65,5 @@ bench: devart
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
+	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 10 minutes on 2 cores."
 	cargo build --release --locked --bin devart

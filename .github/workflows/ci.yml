@@ -55,7 +55,10 @@ jobs:
   test:
     name: test (PostgreSQL ${{ matrix.postgres }})
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container:
+      image: rust:1.95-bookworm
+      # bubblewrap makes namespaces.
+      options: --privileged
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -80,7 +83,7 @@ jobs:
           apt-get update
           apt-get install -y postgresql-common
           /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
-      - run: make test
+      - run: make test test-slow
 
   kubernetes:
     name: test (the API server of Kubernetes)
@@ -113,7 +116,10 @@ jobs:
   assertions:
     name: test (PostgreSQL with assertions)
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container:
+      image: rust:1.95-bookworm
+      # bubblewrap makes namespaces.
+      options: --privileged
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5

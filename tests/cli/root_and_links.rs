@@ -120,15 +120,9 @@ fn with_links(
     write().context("all is as before")
 }
 
-fn is_root() -> bool {
-    std::fs::metadata("/proc/self").is_ok_and(|it| it.uid() == 0)
-}
-
 #[test]
+#[cfg_attr(no_root, ignore = "needs root")]
 fn no_link_of_postgres_leads_root_astray() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
     let dir = std::env::temp_dir().join(format!("devart-links-pg-{}", Uuid::now_v7()));
     let write = || {
         let options = ClusterOptions {
@@ -151,10 +145,8 @@ fn no_link_of_postgres_leads_root_astray() -> Result<()> {
 }
 
 #[test]
+#[cfg_attr(no_root, ignore = "needs root")]
 fn no_link_of_rabbitmq_leads_root_astray() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
     let dir = std::env::temp_dir().join(format!("devart-links-mq-{}", Uuid::now_v7()));
     let ports = NodePorts {
         clients: 1,
@@ -179,10 +171,8 @@ fn no_link_of_rabbitmq_leads_root_astray() -> Result<()> {
 
 /// A directory in a place where everybody can make one is not taken over from somebody else.
 #[test]
+#[cfg_attr(no_root, ignore = "needs root")]
 fn what_belongs_to_another_user_is_not_taken_over() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
     let dir = std::env::temp_dir().join(format!("devart-links-tmp-{}", Uuid::now_v7()));
     let nobody = ServerUser::for_server("nobody")?;
     run(nobody.command("/bin/mkdir").arg(&dir))?;
@@ -201,10 +191,8 @@ fn what_belongs_to_another_user_is_not_taken_over() -> Result<()> {
 
 /// Nor is a process ended that is not the user's, whatever its pid file says.
 #[test]
+#[cfg_attr(no_root, ignore = "needs root")]
 fn a_pid_file_of_postgres_ends_no_process_of_root() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
     let clone = std::env::temp_dir().join(format!("devart-links-clone-{}", Uuid::now_v7()));
     std::fs::create_dir_all(clone.join(".devart/run"))?;
     let layout = devart_common::layout::Layout {

@@ -22,11 +22,12 @@ static BROWSERS: Semaphore = Semaphore::const_new(2);
 
 /// Makes a test of each file, or of a part of one.
 macro_rules! files {
-    ($($name:ident: $file:literal $($part:literal)?)+) => {
+    ($($(#[$skip:meta])? $name:ident: $file:literal $($part:literal)?)+) => {
         const FILES: &[&str] = &[$($file),+];
 
         $(
             #[tokio::test]
+            $(#[$skip])?
             async fn $name() -> Result<()> {
                 passes($file, concat!($($part)?)).await
             }
@@ -43,6 +44,7 @@ files! {
     a_spent_budget_is_red_until_it_is_raised: "budgets.test.mjs"
     people_edit_without_undoing_what_others_do: "edits.test.mjs"
     agents_are_registered_and_work_with_their_key: "agents.test.mjs"
+    #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
     a_sandbox_is_watched_while_it_works: "sandboxes.test.mjs"
     approvals_are_decided_by_keyboard: "approvals.test.mjs"
     viewers_only_look: "roles.test.mjs"
@@ -68,12 +70,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         ("API_CONSOLE_IDLE_MINUTES", "30"),
     ];
     let runner = match file {
-        "sandboxes.test.mjs" => {
-            let Some(runner) = LocalRunner::start(&db).await? else {
-                return Ok(());
-            };
-            Some(runner)
-        }
+        "sandboxes.test.mjs" => Some(LocalRunner::start(&db).await?),
         _ => None,
     };
     settings.extend(runner.iter().flat_map(LocalRunner::settings));

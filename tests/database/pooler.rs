@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use devart_stack::setup::pgbouncer::{BOOKWORM, TRIXIE, VERSIONS, Version};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
@@ -29,16 +29,19 @@ macro_rules! before {
             use super::*;
 
             #[tokio::test(flavor = "multi_thread")]
+            #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
             async fn agents_and_people_work_each_as_who_they_are() -> Result<()> {
                 super::agents_and_people_work_each_as_who_they_are($kind).await
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
             async fn a_waiting_claim_is_woken_past_it() -> Result<()> {
                 super::a_waiting_claim_is_woken_past_it($kind).await
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
             async fn a_bridge_delivers() -> Result<()> {
                 super::a_bridge_delivers($kind).await
             }
@@ -60,13 +63,11 @@ const fn kind(version: Version, max_prepared_statements: Option<u32>) -> Kind {
 }
 
 #[test]
+#[cfg_attr(no_pgbouncer, ignore = "needs PgBouncer")]
 fn every_version_that_set_up_builds_is_tried_and_is_that_version() -> Result<()> {
     for version in VERSIONS {
         let number = version.number;
-        let tried = KINDS.iter().find(|kind| kind.version == version);
-        if !tried.context(number)?.is_here()? {
-            continue;
-        }
+        assert!(KINDS.iter().any(|kind| kind.version == version), "{number}");
         let output = Command::new(version.program()?).arg("--version").output()?;
         let says = String::from_utf8_lossy(&output.stdout).into_owned();
         assert!(says.starts_with(&format!("PgBouncer {number}.")), "{says}");
@@ -75,14 +76,11 @@ fn every_version_that_set_up_builds_is_tried_and_is_that_version() -> Result<()>
     Ok(())
 }
 
-/// A pooler before a new database; none where its version cannot be had.
-async fn pooled(kind: Kind) -> Result<Option<(Database, Pooler)>> {
-    if !kind.is_here()? {
-        return Ok(None);
-    }
+/// A pooler before a new database.
+async fn pooled(kind: Kind) -> Result<(Database, Pooler)> {
     let db = Database::create().await?;
     let pooler = Pooler::start(kind, &db).await?;
-    Ok(Some((db, pooler)))
+    Ok((db, pooler))
 }
 
 async fn api_through(db: &Database, pooler: &Pooler) -> Result<Api> {
@@ -116,9 +114,7 @@ async fn work(agent: Http) -> Result<Vec<String>> {
 }
 
 async fn agents_and_people_work_each_as_who_they_are(kind: Kind) -> Result<()> {
-    let Some((db, pooler)) = pooled(kind).await? else {
-        return Ok(());
-    };
+    let (db, pooler) = pooled(kind).await?;
     let api = api_through(&db, &pooler).await?;
     let supervisor = api.client(db.person("supervisor").await?);
     let viewer = api.client(db.person("viewer").await?);
@@ -156,9 +152,7 @@ async fn agents_and_people_work_each_as_who_they_are(kind: Kind) -> Result<()> {
 }
 
 async fn a_waiting_claim_is_woken_past_it(kind: Kind) -> Result<()> {
-    let Some((db, pooler)) = pooled(kind).await? else {
-        return Ok(());
-    };
+    let (db, pooler) = pooled(kind).await?;
     let api = api_through(&db, &pooler).await?;
     let agent = api.agent(&db.agent(&[]).await?);
     let waiting = tokio::spawn(async move {
@@ -184,9 +178,7 @@ async fn a_waiting_claim_is_woken_past_it(kind: Kind) -> Result<()> {
 }
 
 async fn a_bridge_delivers(kind: Kind) -> Result<()> {
-    let Some((db, pooler)) = pooled(kind).await? else {
-        return Ok(());
-    };
+    let (db, pooler) = pooled(kind).await?;
     db.set("outbox_topics", json!(["rabbitmq.task"])).await?;
     let broker = Broker::shared().await?;
     let direct = db.bridge_url("rabbitmq");

@@ -77,12 +77,9 @@ fn say(line: &str) -> std::io::Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_model, ignore = "needs the embedding model")]
 async fn words_and_meanings_together_find_more_than_either() -> Result<()> {
     let model = cache_dir()?.join(embedding_model::FOLDER);
-    if !model.join("model.safetensors").exists() {
-        say("SKIPPED: the small model is not here; `devart setup` fetches it")?;
-        return Ok(());
-    }
     let db = database().await?;
     add_documents(&db).await?;
     let folder = model.display().to_string();

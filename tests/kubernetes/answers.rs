@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::bridge::Bridge;
 use super::proxy::{Proxy, Trouble};
-use super::{Cluster, World, servers};
+use super::{Cluster, World};
 use crate::support::run_sql;
 use crate::support::wait::eventually;
 
@@ -100,10 +100,8 @@ async fn a_watch_that_is_told_that_its_place_is_forgotten_begins_anew() -> Resul
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_restart_of_the_api_server_is_waited_out() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let cluster = Cluster::start().await?;
     let world = World::on(&cluster).await?;
     let _bridge = world.bridge().await?;

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::bridge::Bridge;
 use super::crashes::VOLUMES;
-use super::{Cluster, World, servers};
+use super::{Cluster, World};
 use crate::support::wait::within;
 
 const SANDBOXES: usize = 500;
@@ -29,10 +29,8 @@ fn number(variable: &str) -> Option<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn nothing_is_lost_doubled_or_left_behind_whatever_dies() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let count = number("DEVART_CHAOS_SANDBOXES").map_or(SANDBOXES, |it| it as usize);
     let seed = number("DEVART_CHAOS_SEED").unwrap_or_else(rand::random);
     writeln!(std::io::stderr(), "sandboxes: DEVART_CHAOS_SEED={seed}")?;

@@ -4,14 +4,12 @@ use anyhow::Result;
 use reqwest::Method;
 use serde_json::json;
 
-use super::{World, servers};
+use super::World;
 use crate::support::wait::eventually;
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_command_runs_without_rights_and_reaches_nobody() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -40,10 +38,8 @@ async fn a_command_runs_without_rights_and_reaches_nobody() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn long_input_and_output_come_whole() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -57,10 +53,8 @@ async fn long_input_and_output_come_whole() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_command_whose_time_is_up_ends_with_all_that_it_began() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -78,10 +72,8 @@ async fn a_command_whose_time_is_up_ends_with_all_that_it_began() -> Result<()> 
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_command_ends_though_it_left_something_behind_which_goes_on() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -92,10 +84,8 @@ async fn a_command_ends_though_it_left_something_behind_which_goes_on() -> Resul
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn files_go_in_and_come_out() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -113,10 +103,8 @@ async fn files_go_in_and_come_out() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -135,10 +123,8 @@ async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn listed_hosts_have_names_and_others_have_none() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let name = format!("api-{}", world.namespace);
     let service = json!({

@@ -61,10 +61,8 @@ async fn without_what_guards_them_no_sandbox_is_made() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn what_the_cluster_refuses_is_told_and_what_may_pass_is_tried_again() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         for (wishes, words) in [

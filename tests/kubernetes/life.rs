@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::crashes::VOLUMES;
-use super::{World, image, servers};
+use super::{World, image};
 use crate::support::queue::expire_lease;
 use crate::support::sandboxes::age_unknown;
 use crate::support::wait::eventually;
@@ -21,10 +21,8 @@ impl World<'_> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn it_is_admitted_under_the_strictest_standard_and_is_as_it_was_asked_for() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     for world in World::both_ways().await? {
         let _bridge = world.bridge().await?;
         let id = world.running(json!({})).await?;
@@ -71,10 +69,8 @@ async fn it_is_admitted_under_the_strictest_standard_and_is_as_it_was_asked_for(
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn when_the_lease_is_lost_the_pod_goes_and_its_token_is_worthless() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let (held, id) = world.running_for_a_task().await?;
@@ -127,10 +123,8 @@ async fn a_pod_that_somebody_else_removes_is_lost_and_never_made_again() -> Resu
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn what_keeps_a_suspended_one_from_coming_back_costs_it_no_files() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     for world in World::both_ways().await? {
         let bridge = world.bridge_with(&VOLUMES).await?;
         let id = world.running(json!({})).await?;

@@ -3,7 +3,7 @@
 //! are processes of this machine.
 //!
 //! Without micromamba and Go there is no API server. Then something stands in for it
-//! (`servers/kubernetes/stand_in`), and the tests that need what it cannot do say so and pass.
+//! (`servers/kubernetes/stand_in`), and the tests that need what it cannot do are skipped.
 
 mod answers;
 mod bridge;

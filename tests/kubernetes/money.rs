@@ -5,7 +5,7 @@ use devart_tests::kubernetes::node::DIGEST;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{World, servers};
+use super::World;
 use crate::support::budget::service;
 use crate::support::run_sql;
 use crate::support::sandboxes::DUE;
@@ -50,11 +50,9 @@ impl World<'_> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_spent_budget_suspends_the_pod_and_more_money_brings_it_back_with_its_files() -> Result<()>
 {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     for world in World::both_ways().await? {
         let pays = world.with_a_dollar().await?;
         let bridge = world

@@ -7,17 +7,15 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::World;
 use super::bridge::Bridge;
 use super::proxy::{Proxy, Trouble};
-use super::{World, servers};
 use crate::support::sandboxes::{sandbox, status};
 use crate::support::wait::eventually;
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn of_two_bridges_one_acts_and_the_other_takes_over() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let first = world.bridge().await?;
     let second = world.bridge().await?;
@@ -66,10 +64,8 @@ async fn who_takes_over_asks_the_cluster_for_what_it_was_never_told_of() -> Resu
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_bridge_that_was_paused_does_no_harm_when_it_goes_on() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let first = world.bridge().await?;
     let id = world.running(json!({})).await?;
@@ -96,10 +92,8 @@ async fn a_bridge_that_was_paused_does_no_harm_when_it_goes_on() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn a_token_that_another_bridge_has_drawn_and_never_given_out_is_drawn_anew() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let (_, id) = world.running_for_a_task().await?;

@@ -10,7 +10,7 @@ use k8s_openapi::api::rbac::v1::{
 use kube::{Api, Client};
 use serde_json::{Value, json};
 
-use super::{ACCOUNT, HOME, World, servers};
+use super::{ACCOUNT, HOME, World};
 use crate::support::run_sql;
 
 /// What this server does not ask for, and later ones do.
@@ -134,10 +134,8 @@ fn used(audit: &[Value], namespace: &str, wished: &[&str]) -> Rights {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn the_bridge_may_do_what_it_does_and_nothing_else() -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::with_agent_sandbox().await?;
     let name = format!("reached-from-{}", world.namespace);
     let service = json!({"metadata": {"name": name}, "spec": {"ports": [{"port": 80}]}});

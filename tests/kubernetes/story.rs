@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::crashes::VOLUMES;
-use super::{World, image, servers};
+use super::{World, image};
 use crate::support::api::Api;
 use crate::support::http::{Answer, Http};
 use crate::support::queue::{create, expire_lease};
@@ -68,11 +68,9 @@ fn read(id: &Value) -> Result<Uuid> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn an_agent_reaches_nobody_from_its_pod_loses_it_with_its_lease_and_pays_by_the_second()
 -> Result<()> {
-    if !servers::is_here()? {
-        return Ok(());
-    }
     let world = World::create().await?;
     world.db.set("lease_seconds", json!(3600)).await?;
     world.with_a_dollar().await?;

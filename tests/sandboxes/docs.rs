@@ -29,11 +29,10 @@ async fn printed(command: &mut Command) -> Result<String> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn each_block_of_python_prints_what_it_says() -> Result<()> {
     let db = Database::create().await?;
-    let Some(runner) = LocalRunner::start(&db).await? else {
-        return Ok(());
-    };
+    let runner = LocalRunner::start(&db).await?;
     let api = Api::start_with(&db.authenticator_url(), &runner.settings()).await?;
     let agent = db.agent(&[]).await?;
     let blocks = blocks(DOCUMENT, "python");
@@ -55,11 +54,10 @@ async fn each_block_of_python_prints_what_it_says() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn the_commands_of_the_page_work_by_hand() -> Result<()> {
     let db = Database::create().await?;
-    let Some(runner) = LocalRunner::start(&db).await? else {
-        return Ok(());
-    };
+    let runner = LocalRunner::start(&db).await?;
     let api = Api::start_with(&db.authenticator_url(), &runner.settings()).await?;
     sqlx::query("select devart.register_agent('tester')")
         .execute(&db.owner)

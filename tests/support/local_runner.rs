@@ -1,13 +1,12 @@
 //! The real runner of sandboxes on this machine, `devart-sandbox`, as a process of its own.
 
 use std::fs;
-use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use devart_stack::ports;
 use serde_json::Value;
 use uuid::Uuid;
@@ -35,18 +34,17 @@ pub struct LocalRunner {
 }
 
 impl LocalRunner {
-    /// One that makes the sandboxes of a test's database. None, with a word about it, where nobody may
-    /// make namespaces.
-    pub async fn start(database: &Database) -> Result<Option<Self>> {
+    /// One that makes the sandboxes of a test's database.
+    pub async fn start(database: &Database) -> Result<Self> {
         Self::start_among(database, None).await
     }
 
     /// The same where names lead as this hosts file says at the moment.
-    pub async fn start_with_hosts(database: &Database, hosts: &Hosts) -> Result<Option<Self>> {
+    pub async fn start_with_hosts(database: &Database, hosts: &Hosts) -> Result<Self> {
         Self::start_among(database, Some(hosts)).await
     }
 
-    async fn start_among(database: &Database, hosts: Option<&Hosts>) -> Result<Option<Self>> {
+    async fn start_among(database: &Database, hosts: Option<&Hosts>) -> Result<Self> {
         let folder = std::env::temp_dir().join(format!("devart-runner-{}", Uuid::now_v7()));
         fs::create_dir(&folder)?;
         fs::set_permissions(&folder, fs::Permissions::from_mode(0o755))?;
@@ -55,14 +53,9 @@ impl LocalRunner {
         let command = hosts.map_or_else(|| Command::new(&own), |it| it.apply_to(&own));
         let runner = Self::launch(database, command, folder).await?;
         if let Some(trouble) = trouble(database).await? {
-            // Past what the test harness keeps to itself.
-            writeln!(
-                std::io::stderr(),
-                "\nNOT TESTED, no sandboxes here: {trouble}"
-            )?;
-            return Ok(None);
+            bail!("this machine makes no sandboxes: {trouble}");
         }
-        Ok(Some(runner))
+        Ok(runner)
     }
 
     /// The same where nobody may make namespaces: in a sandbox itself.

@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use devart_stack::ports;
 use devart_stack::setup::pgbouncer::Version;
 use devart_tests::cluster::{AUTHENTICATOR_PASSWORD, BRIDGE_PASSWORD};
@@ -103,27 +103,6 @@ impl Kind {
         let most = self.max_prepared_statements;
         most.map(|most| format!("max_prepared_statements = {most}\n"))
             .unwrap_or_default()
-    }
-
-    /// Whether it can be tried: false where set-up could not have its source, and an error where
-    /// set-up did not run.
-    pub fn is_here(self) -> Result<bool> {
-        let Version { number, .. } = self.version;
-        let program = self.version.program()?;
-        if program.exists() {
-            return Ok(true);
-        }
-        let why = self.version.why_missing();
-        ensure!(
-            why.is_some(),
-            "PgBouncer {number} is not at {}: devart setup --tests",
-            program.display()
-        );
-        eprintln!(
-            "NOT TESTED: PgBouncer {number}: {}",
-            why.unwrap_or_default()
-        );
-        Ok(false)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::net::UdpSocket;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -29,13 +29,10 @@ async fn serve(listener: TcpListener) {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn only_who_is_listed_is_reached() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
-    let Some(address) = address() else {
-        return Ok(());
-    };
+    let world = World::create().await?;
+    let address = address().context("this machine has no address but loopback")?;
     let (listed, other) = (
         TcpListener::bind("0.0.0.0:0").await?,
         TcpListener::bind("0.0.0.0:0").await?,
@@ -64,15 +61,12 @@ async fn only_who_is_listed_is_reached() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_name_leads_to_no_private_address_whoever_owns_it() -> Result<()> {
-    let Some(address) = address() else {
-        return Ok(());
-    };
+    let address = address().context("this machine has no address but loopback")?;
     // At first it leads where everybody may look, and nobody answers.
     let hosts = Hosts::new("192.0.2.1 partner.example")?;
-    let Some(world) = World::with_hosts(&hosts).await? else {
-        return Ok(());
-    };
+    let world = World::with_hosts(&hosts).await?;
     let listener = TcpListener::bind("0.0.0.0:0").await?;
     let port = listener.local_addr()?.port();
     tokio::spawn(serve(listener));

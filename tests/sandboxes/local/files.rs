@@ -45,10 +45,9 @@ async fn put(world: &World, id: Uuid, path: &str, archive: Vec<u8>) -> Result<An
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn files_come_back_as_they_went_in() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let (here, back) = (Folder::create()?, Folder::create()?);
     let content: Vec<u8> = (0..1_000_000_u32).map(|it| (it % 251) as u8).collect();
@@ -76,10 +75,9 @@ async fn files_come_back_as_they_went_in() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn links_and_paths_of_an_archive_lead_nowhere_outside() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let (target, links, files) = (Folder::create()?, Folder::create()?, Folder::create()?);
     // Whoever the sandbox runs as could write there.

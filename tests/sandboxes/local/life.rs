@@ -32,10 +32,9 @@ async fn is_gone(word: &str) {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_ends_when_its_time_is_up_though_nobody_says_so() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
     let sooner = format!(
@@ -52,10 +51,9 @@ async fn it_ends_when_its_time_is_up_though_nobody_says_so() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_ends_with_the_lease_of_its_task() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     create(&world.db.owner, json!({"title": "t"})).await?;
     let held = claim(&world.db.owner, world.agent.id).await?;
     let held = held.context("the task")?;
@@ -73,10 +71,9 @@ async fn it_ends_with_the_lease_of_its_task() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_runner_that_is_killed_leaves_nothing_and_people_hear_of_what_was_lost() -> Result<()> {
-    let Some(mut world) = World::create().await? else {
-        return Ok(());
-    };
+    let mut world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
     world.machine.kill()?;
@@ -85,8 +82,7 @@ async fn a_runner_that_is_killed_leaves_nothing_and_people_hear_of_what_was_lost
     let mut operator = world.db.session().await?;
     let silent = "update devart_private.sandbox_runners set seen_at = now() - interval '1 minute'";
     run_sql(&mut operator, silent.to_owned()).await?;
-    let another = LocalRunner::start(&world.db).await?;
-    world.machine = another.context("this machine can")?;
+    world.machine = LocalRunner::start(&world.db).await?;
     eventually("it is missed", async || {
         let missed = "update devart.agent_sandboxes set missing_since = now() - interval '1 hour'
                       where missing_since is not null";
@@ -99,10 +95,9 @@ async fn a_runner_that_is_killed_leaves_nothing_and_people_hear_of_what_was_lost
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_runner_that_is_stopped_ends_what_it_has_and_says_so() -> Result<()> {
-    let Some(mut world) = World::create().await? else {
-        return Ok(());
-    };
+    let mut world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let left = leave_behind(&world, id).await?;
     assert!(world.machine.stop().await.success());
@@ -127,10 +122,9 @@ async fn resume(world: &World, id: Uuid) -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_suspended_one_stands_still_and_goes_on_where_it_was() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let count = "i=0; while :; do
                      i=$((i + 1)); echo $i > /work/new; mv /work/new /work/count; sleep 0.05
@@ -165,10 +159,9 @@ async fn a_suspended_one_stands_still_and_goes_on_where_it_was() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn the_time_of_a_suspended_one_stands_still() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     world.machine.sh(id, "echo kept > /work/it").await?;
     let mut operator = world.db.session().await?;

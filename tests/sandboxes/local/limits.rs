@@ -8,10 +8,9 @@ use super::processes::processes;
 use crate::support::wait::eventually;
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn one_that_forks_without_end_harms_nobody_and_ends() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let (bad, good) = (
         world.sandbox(json!({})).await?,
         world.sandbox(json!({})).await?,
@@ -43,10 +42,9 @@ async fn one_that_forks_without_end_harms_nobody_and_ends() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn memory_is_held_for_each_process_and_for_all_together() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let one = ["python3", "-c", "bytearray(300 << 20)"];
     assert_ne!(world.machine.run(id, &one).await?["exit_code"], 0);
@@ -64,10 +62,9 @@ async fn memory_is_held_for_each_process_and_for_all_together() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_disk_is_full_when_it_is() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     for place in ["/work", "/tmp", "/dev/shm"] {
         let fill = format!("head -c 100M /dev/zero > {place}/big");
@@ -80,10 +77,9 @@ async fn a_disk_is_full_when_it_is() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn output_is_kept_up_to_a_limit_and_time_is_up_when_it_is() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let long = ["sh", "-c", "yes | head -c 2000000"];
     let outcome = world.machine.run(id, &long).await?;

@@ -30,26 +30,22 @@ struct World {
 }
 
 impl World {
-    /// None where this machine can make no sandboxes.
-    async fn create() -> Result<Option<Self>> {
+    async fn create() -> Result<Self> {
         let db = Database::create().await?;
         let machine = LocalRunner::start(&db).await?;
         Self::on(machine, db).await
     }
 
     /// The same where names lead as this hosts file says at the moment.
-    async fn with_hosts(hosts: &Hosts) -> Result<Option<Self>> {
+    async fn with_hosts(hosts: &Hosts) -> Result<Self> {
         let db = Database::create().await?;
         let machine = LocalRunner::start_with_hosts(&db, hosts).await?;
         Self::on(machine, db).await
     }
 
-    async fn on(machine: Option<LocalRunner>, db: Database) -> Result<Option<Self>> {
-        let Some(machine) = machine else {
-            return Ok(None);
-        };
+    async fn on(machine: LocalRunner, db: Database) -> Result<Self> {
         let agent = db.agent(&[]).await?;
-        Ok(Some(Self { db, agent, machine }))
+        Ok(Self { db, agent, machine })
     }
 
     /// A sandbox that runs, of this machine's own programs.

@@ -9,11 +9,8 @@ use crate::support::sandboxes::request;
 use crate::support::{Database, refusal};
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn where_nobody_may_make_namespaces_a_request_is_refused_in_words() -> Result<()> {
-    // Only where they can be forbidden is there anything to see.
-    if World::create().await?.is_none() {
-        return Ok(());
-    }
     let db = Database::create().await?;
     let _runner = LocalRunner::start_unable(&db).await?;
     let trouble = trouble(&db).await?.expect("it cannot");
@@ -29,10 +26,9 @@ async fn where_nobody_may_make_namespaces_a_request_is_refused_in_words() -> Res
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn an_image_or_a_class_that_is_not_here_is_refused_in_words() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     for (wishes, words) in [
         (json!({"image": "python:3.14"}), "has no image python:3.14"),
         (

@@ -10,10 +10,9 @@ use crate::support::queue::{claim, create};
 use crate::support::wait::eventually;
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_command_is_run_as_it_was_asked_for() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let path = format!("/sandboxes/{id}/exec");
     let wish = json!({"command": ["cat"], "stdin": "a 'b' $c\n", "timeout_seconds": 9});
@@ -42,10 +41,9 @@ async fn a_command_is_run_as_it_was_asked_for() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     world.machine.run(id, &["echo", "one"]).await?;
     let (api, path) = (&world.machine.api, format!("/sandboxes/{id}/logs"));
@@ -70,10 +68,9 @@ async fn the_log_has_what_was_run_and_is_followed_to_the_end() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn nobody_but_the_api_may_ask() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let stranger = &world.machine.stranger;
     for client in [stranger.clone(), stranger.with_token("a guess")] {
@@ -86,10 +83,9 @@ async fn nobody_but_the_api_may_ask() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn a_program_that_may_reach_somebody_has_a_token_for_its_task() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     create(&world.db.owner, json!({"title": "t"})).await?;
     let held = claim(&world.db.owner, world.agent.id).await?;
     let task_id = held.expect("the task").task_id;

@@ -7,10 +7,9 @@ use tokio::net::TcpListener;
 use super::World;
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_reaches_nobody() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     // It is there for everybody else on this machine.
     let server = TcpListener::bind("0.0.0.0:0").await?;
@@ -32,10 +31,9 @@ async fn it_reaches_nobody() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_changes_nothing_but_its_own() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let places = "/ /usr /usr/bin /etc /dev /run /devart /proc/sys/kernel";
     let script = format!("for it in {places}; do touch $it/mine 2>/dev/null && echo $it; done; :");
@@ -54,10 +52,9 @@ async fn it_changes_nothing_but_its_own() -> Result<()> {
 }
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_sees_no_other_process_no_secret_and_has_no_rights() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let environments = world
         .machine
@@ -105,10 +102,9 @@ print(found)
 ";
 
 #[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn it_does_not_get_into_processes_without_limits() -> Result<()> {
-    let Some(world) = World::create().await? else {
-        return Ok(());
-    };
+    let world = World::create().await?;
     let id = world.sandbox(json!({})).await?;
     let outcome = world.machine.run(id, &["python3", "-c", BURGLAR]).await?;
     assert_eq!(outcome["stdout"], "[]\n", "{outcome}");

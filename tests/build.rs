@@ -1,0 +1,23 @@
+//! Turns what this machine lacks into `cfg` names, so that the tests that need it are reported as
+//! ignored. `devart setup --tests` writes the list (services/cli/stack/src/setup/lacking.rs).
+
+const LIST: &str = "../.devart/tools/lacking";
+const NAMES: [&str; 5] = ["kubernetes", "model", "namespaces", "pgbouncer", "root"];
+
+fn main() {
+    println!("cargo::rerun-if-changed={LIST}");
+    println!("cargo::rerun-if-env-changed=DEVART_KUBERNETES");
+    let lacking = std::fs::read_to_string(LIST).unwrap_or_default();
+    let kubernetes = std::env::var("DEVART_KUBERNETES").unwrap_or_default();
+    for name in NAMES {
+        println!("cargo::rustc-check-cfg=cfg(no_{name})");
+        let is_lacking = match (name, kubernetes.as_str()) {
+            ("kubernetes", "stand-in") => true,
+            ("kubernetes", "real") => false,
+            _ => lacking.lines().any(|it| it == name),
+        };
+        if is_lacking {
+            println!("cargo::rustc-cfg=no_{name}");
+        }
+    }
+}
