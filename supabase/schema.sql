@@ -5265,7 +5265,7 @@ commit;
 -- ---- sql/incremental/0483_sealed_lease_tokens.sql ----
 
 begin;
--- Who sees a task does not learn the token of its lease (pg_devart/src/tasks/lease_token.rs).
+-- Who sees a task does not learn the token of its lease (pg_devart/src/lease_token.rs).
 
 set local role devart_owner;
 
@@ -10004,7 +10004,7 @@ commit;
 -- ---- sql/idempotent/235_lease_tokens.sql ----
 
 begin;
--- Lease tokens are sealed in rows, by pg_devart/src/tasks/lease_token.rs.
+-- Lease tokens are sealed in rows, by pg_devart/src/lease_token.rs.
 
 create or replace trigger lease_key_forget_cached after insert or update or delete
     on devart_private.lease_key

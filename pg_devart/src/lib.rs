@@ -15,6 +15,7 @@ mod isolation;
 mod json;
 mod json_schema;
 mod knowledge;
+mod lease_token;
 mod marketplace;
 mod money;
 mod outliers;

@@ -8,9 +8,9 @@ use pgrx::pg_sys;
 
 use super::claims::TaskLease;
 use crate::error::Error;
+use crate::lease_token;
 use crate::pg::index::{Found, Index, Key};
 use crate::pg::{clock, labels, spi};
-use crate::tasks::lease_token;
 
 const TASKS: Index = Index {
     schema: c"devart",

@@ -6,10 +6,10 @@ use rust_decimal::Decimal;
 use super::{retried, usd};
 use crate::error::Error;
 use crate::isolation;
+use crate::lease_token;
 use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 use crate::stops::Work;
-use crate::tasks::lease_token;
 
 statement!(
     TASK,

@@ -3,8 +3,9 @@
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::prelude::*;
 
+use super::trust;
 use super::worker::Worker;
-use super::{lease_token, trust};
+use crate::lease_token;
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::Session;
 use crate::row_reader::RowReader;

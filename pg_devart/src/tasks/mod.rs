@@ -33,5 +33,4 @@ mod worker;
 pub mod asked_for;
 pub mod fence;
 pub mod lease_refusal;
-pub mod lease_token;
 pub mod trust;

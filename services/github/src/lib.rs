@@ -11,7 +11,6 @@
 
 mod access;
 pub mod config;
-mod deliveries;
 mod diff;
 mod fence;
 mod files;
@@ -68,7 +67,8 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
         Box::pin(async move { trouble }) as _
     });
     let _endpoint = sidecar.open(trouble).await?;
-    let watching = deliveries::watch(Arc::clone(&bridge), config.github_deliveries_interval);
+    let watching =
+        topics::deliveries::watch(Arc::clone(&bridge), config.github_deliveries_interval);
     let _watching = AbortOnDropHandle::new(tokio::spawn(watching));
     topics::deliver(&bridge, &sidecar).await
 }

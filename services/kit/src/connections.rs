@@ -35,7 +35,6 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tower::Service;
 
-use crate::endpoint::is_probe;
 use lingering::Lingering;
 use patient::Patient;
 use placed::Placed;
@@ -355,6 +354,12 @@ async fn until_it_ends<I, S>(
             }
         }
     }
+}
+
+/// Whether a path is one of those that say how a process is. They are answered while everything
+/// else is refused.
+pub fn is_probe(path: &str) -> bool {
+    matches!(path, "/healthz" | "/readyz" | "/metrics")
 }
 
 #[cfg(test)]

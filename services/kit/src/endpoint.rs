@@ -15,6 +15,7 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
+pub use crate::connections::is_probe;
 use crate::connections::{self, Door, Places, Times};
 use crate::descriptors;
 
@@ -58,12 +59,6 @@ pub async fn serve(
     let never = CancellationToken::new();
     let server = connections::serve(socket, door, places, TIMES, never);
     Ok(AbortOnDropHandle::new(tokio::spawn(server)))
-}
-
-/// Whether a path is one of those that say how a process is. They are answered while everything
-/// else is refused.
-pub fn is_probe(path: &str) -> bool {
-    matches!(path, "/healthz" | "/readyz" | "/metrics")
 }
 
 /// What says how a process is, for one that serves more than a bridge does.

@@ -11,12 +11,14 @@
 //! Why it is so: docs/design/realtime.md.
 
 mod as_caller;
+mod backlog;
 mod client;
 pub mod config;
 mod fanout;
 mod filter;
 mod followed;
 mod handshake;
+mod pgoutput;
 mod protocol;
 mod queue;
 mod registry;

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use sqlx::PgPool;
 
+use crate::backlog::Told;
+use crate::pgoutput::{Change, Row, Value};
 use crate::registry::{Channel, Registry};
 use crate::snapshot::until_seen;
 use crate::viewer::NotLetIn;
-use crate::wal::Told;
-use crate::wal::pgoutput::{Change, Row, Value};
 
 const ROLES: (&str, &str) = ("devart", "user_roles");
 const SESSIONS: (&str, &str) = ("devart_private", "sessions");

@@ -14,9 +14,6 @@ use crate::image::Image;
 use crate::inside::{self, Limits};
 use crate::own_program::OwnProgram;
 
-/// Where `/tmp` leads to, which is to be made: the memory that [`WORK`] has is for both.
-pub const TEMPORARY: &str = "/work/.tmp";
-
 /// The user that owns nothing.
 const NOBODY: u32 = 65534;
 

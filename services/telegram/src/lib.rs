@@ -16,6 +16,7 @@ mod answer;
 mod bot;
 mod chat;
 mod chats;
+mod command;
 pub mod config;
 mod handler;
 mod message;
@@ -26,6 +27,7 @@ mod rate_limit;
 mod text;
 mod updates;
 mod usage;
+mod wish;
 mod wording;
 
 use std::sync::Arc;

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::answer::Answer;
 use crate::message::Place;
 use crate::question::Question;
-use crate::updates::Wish;
+use crate::wish::Wish;
 
 /// The door to what the database knows of people at Telegram.
 #[derive(Debug, Clone)]

@@ -1,4 +1,4 @@
--- Lease tokens are sealed in rows, by pg_devart/src/tasks/lease_token.rs.
+-- Lease tokens are sealed in rows, by pg_devart/src/lease_token.rs.
 
 create or replace trigger lease_key_forget_cached after insert or update or delete
     on devart_private.lease_key

@@ -12,6 +12,7 @@ pub mod cluster;
 pub mod commands;
 pub mod disk;
 pub mod health;
+mod lock;
 pub mod logs;
 pub mod ports;
 pub mod postgres;

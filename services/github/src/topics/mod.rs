@@ -2,6 +2,7 @@
 
 mod check;
 mod comment;
+pub mod deliveries;
 mod diff;
 mod permission;
 mod redelivery;

@@ -7,7 +7,7 @@ use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 
 use super::Bridge;
-use crate::deliveries;
+use super::deliveries;
 
 pub struct Redeliveries(pub Arc<Bridge>);
 

@@ -9,6 +9,7 @@ use super::judge::{Judge, MOST_TRIES, Unjudged, projected};
 use super::record::Eyes;
 use super::{Fanout, questions};
 use crate::filter::{Answers, Asked};
+use crate::pgoutput::{Change, Row};
 use crate::protocol::{Happening, Serializer};
 use crate::queue::Frame;
 use crate::registry::{Channel, Follows};
@@ -16,7 +17,6 @@ use crate::snapshot::until_seen;
 use crate::table::{Shape, Table, View};
 use crate::viewer::Viewer;
 use crate::wal::Told;
-use crate::wal::pgoutput::{Change, Row};
 
 /// How many groups are judged at the same time.
 const AT_ONCE: usize = 4;

@@ -9,9 +9,9 @@ use std::time::Instant;
 use sqlx::{PgPool, Row};
 
 use crate::as_caller::{self, literal, quoted};
+use crate::pgoutput::{self, Value};
 use crate::table::{Kind, Shape, Table, View, write_text};
 use crate::viewer::Viewer;
-use crate::wal::pgoutput::{self, Value};
 
 /// How many of a group are tried before it is given up on: one may have lost a role or a session
 /// since.

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use sqlx::PgPool;
 
 use crate::filter::{Answers, Asked};
+use crate::pgoutput::Row;
 use crate::table::Table;
-use crate::wal::pgoutput::Row;
 
 /// Conditions in one question: a hundred take hardly longer than one.
 const AT_ONCE: usize = 100;

@@ -5,9 +5,9 @@ use std::fmt::Write;
 use time::OffsetDateTime;
 
 use super::audience::Shown;
+use crate::pgoutput::{Change, Row, Value};
 use crate::protocol::Happening;
 use crate::table::{Shape, Table, View, write_text};
-use crate::wal::pgoutput::{Change, Row, Value};
 use crate::wal::{Told, moment};
 
 /// Larger ones come without their large values, as with Supabase.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 pub use prepare::{Asked, Away, prepare};
 
-use crate::wal::pgoutput::Value;
+use crate::pgoutput::Value;
 
 /// What holds for the rows that are wanted; all of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -17,7 +17,7 @@ use tokio::sync::OnceCell;
 pub use kind::{Kind, write_text};
 pub use view::View;
 
-use crate::wal::pgoutput::Relation;
+use crate::pgoutput::Relation;
 
 /// Memberships of roles can change what a role sees, and are no part of the table.
 const VIEW_LASTS: Duration = Duration::from_secs(5);

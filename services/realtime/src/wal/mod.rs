@@ -2,9 +2,7 @@
 //! process that is gone holds no WAL back; whoever listened fetches again.
 
 mod address;
-mod backlog;
 mod connection;
-pub mod pgoutput;
 mod tls;
 
 use std::collections::HashMap;
@@ -21,10 +19,10 @@ use tokio::time::timeout;
 use uuid::Uuid;
 
 pub use address::Address;
-pub use backlog::{Backlog, Event, Told, Waiting, backlog};
 use connection::{Connection, Refusal};
-use pgoutput::{Message, Transaction};
 
+pub use crate::backlog::{Backlog, Event, Told, Waiting, backlog};
+use crate::pgoutput::{self, Message, Transaction};
 use crate::registry::Registry;
 use crate::standing;
 use crate::table::Table;

@@ -20,7 +20,6 @@ use rustix::process::{
     test_kill_process_group,
 };
 
-use crate::walls::TEMPORARY;
 use crate::wire::{self, END, PROXY, READY, RUN};
 pub use limits::{Limits, PROCESSES};
 
@@ -29,6 +28,9 @@ pub const ARGUMENT: &str = "inside";
 
 /// How often it looks whether all others have ended.
 const LOOK: Duration = Duration::from_millis(20);
+
+/// Where `/tmp` leads to, which is to be made: the memory that `/work` has is for both.
+pub const TEMPORARY: &str = "/work/.tmp";
 
 /// Runs commands until the runner hangs up or wants an end.
 ///

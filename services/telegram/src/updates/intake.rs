@@ -6,10 +6,10 @@ use std::time::Duration;
 use devart_kit::reconnect::Pauses;
 use serde_json::Value;
 
-use super::wish::Wish;
 use super::{FIRST_PAUSE, LONGEST_PAUSE};
 use crate::bot::Bot;
 use crate::people::People;
+use crate::wish::Wish;
 
 /// How often the database may refuse one update before it is given up.
 const MOST_ATTEMPTS: u32 = 5;

@@ -9,11 +9,9 @@
 //! Telegram tells an update again until we confirm it, and we do so when the database has committed:
 //! a crash in between loses nothing, and the database knows what it did.
 
-mod command;
 mod intake;
 mod poll;
 mod webhook;
-mod wish;
 
 use std::time::Duration;
 
@@ -22,7 +20,6 @@ use clap::ValueEnum;
 pub use intake::Intake;
 pub use poll::Polling;
 pub use webhook::Webhook;
-pub use wish::Wish;
 
 /// How we learn what people do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

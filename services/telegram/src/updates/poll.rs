@@ -11,10 +11,10 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use super::wish::update_id;
 use super::{FIRST_PAUSE, Intake, LONGEST_PAUSE};
 use crate::bot::{Answer, Bot};
 use crate::people::People;
+use crate::wish::update_id;
 
 /// How long a turn lasts beyond the time that Telegram may wait: a successor of a process that was
 /// killed comes so much later.

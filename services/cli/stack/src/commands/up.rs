@@ -40,7 +40,7 @@ pub async fn run(
     demonstrate: impl AsyncFnOnce(&str) -> Result<()>,
 ) -> Result<()> {
     layout.create()?;
-    let Some(_lock) = supervisor::try_lock(&layout.run_dir().join("up.lock"))? else {
+    let Some(_lock) = crate::lock::try_lock(&layout.run_dir().join("up.lock"))? else {
         bail!("another `devart up` is at work here; wait for it");
     };
     Choice::for_data_dir(&layout.postgres_dir().join("data"))?;

@@ -13,6 +13,7 @@ pub mod embedding_model;
 pub mod extension;
 mod go_programs;
 pub mod kubernetes;
+mod lacking;
 mod no_servers;
 pub mod node;
 mod open_cache;
@@ -28,14 +29,14 @@ use anyhow::{Context, Result};
 use devart_common::layout::Layout;
 use devart_common::progress::stage;
 
-use crate::supervisor;
+use crate::lock;
 pub use compile::Changed;
 
 /// Runs the stages from packages to the model that embeds. Starts nothing. `with_tests` adds what tests
 /// need. Gives what changed, so that running servers know to restart.
 pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
     layout.create()?;
-    let _lock = supervisor::wait_for_lock(&layout.run_dir().join("setup.lock"), || {
+    let _lock = lock::wait_for_lock(&layout.run_dir().join("setup.lock"), || {
         say!("  waiting for another set-up of this clone to finish");
     })?;
     let log = layout.log_file("setup");
@@ -60,6 +61,7 @@ pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
         stage("promtool", |it| promtool::ensure(layout, it, &log))?;
         stage("kubernetes", |it| kubernetes::ensure(layout, it, &log))?;
         stage("cargo-deny", |it| cargo_deny::ensure(it, &log))?;
+        stage("tests", |_| lacking::record(layout))?;
     }
     Ok(Changed {
         // Its bridge has to start again.

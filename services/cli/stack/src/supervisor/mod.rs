@@ -19,12 +19,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use devart_common::layout::Layout;
 use devart_common::{env_file, whose};
-use nix::fcntl::{Flock, FlockArg};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
+use crate::lock::try_lock;
 use child::Child;
 use process::Process;
 use record::Record;
@@ -133,37 +133,6 @@ fn pid_text(layout: &Layout) -> Result<String> {
 
 fn pid_file(layout: &Layout) -> std::path::PathBuf {
     layout.run_dir().join("supervisor.pid")
-}
-
-/// Takes a lock that ends with this process, however it ends. None when another process has it.
-pub fn try_lock(path: &Path) -> Result<Option<Flock<std::fs::File>>> {
-    let file = std::fs::OpenOptions::new()
-        .create(true)
-        .truncate(false)
-        .write(true)
-        .mode(0o600)
-        .open(path)
-        .with_context(|| format!("opening {}", path.display()))?;
-    match Flock::lock(file, FlockArg::LockExclusiveNonblock) {
-        Ok(lock) => Ok(Some(lock)),
-        Err((_, nix::errno::Errno::EWOULDBLOCK)) => Ok(None),
-        Err((_, error)) => Err(error).with_context(|| format!("locking {}", path.display())),
-    }
-}
-
-/// As [`try_lock`], but waits for as long as it takes; says so once when it has to.
-pub fn wait_for_lock(path: &Path, say: impl Fn()) -> Result<Flock<std::fs::File>> {
-    let mut said = false;
-    loop {
-        if let Some(lock) = try_lock(path)? {
-            return Ok(lock);
-        }
-        if !said {
-            say();
-            said = true;
-        }
-        std::thread::sleep(Duration::from_millis(200));
-    }
 }
 
 /// The pid of the running supervisor. The lock decides, so a stale pid file deceives nobody.

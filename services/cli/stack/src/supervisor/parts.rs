@@ -18,7 +18,6 @@ use super::migrated_file;
 use super::process::FORCE_PATIENCE;
 use crate::bridges::BRIDGES;
 use crate::cluster::{Cluster, ClusterOptions};
-use crate::health;
 use crate::ports::Ports;
 use crate::rabbitmq::{AgentLogins, RabbitMq, stop_port_mapper};
 use crate::realtime;
@@ -92,7 +91,10 @@ pub fn demo_agent(layout: &Layout) -> Result<Part> {
         let mut command = bare_command(&user, &program);
         command
             .arg(demo_agent::PART)
-            .env(demo_agent::API_URL, health::local_url(ports.api))
+            .env(
+                demo_agent::API_URL,
+                format!("http://127.0.0.1:{}", ports.api),
+            )
             .env(demo_agent::API_KEY, key.unwrap_or_default())
             .env(demo_agent::BROKER_PORT, ports.rabbitmq.clients.to_string());
         command

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::pgoutput::{Change, Transaction};
+use crate::pgoutput::{Change, Transaction};
 use crate::table::Table;
 
 /// How much may wait.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::command;
+use crate::command;
 
 /// Somebody wants something.
 #[derive(Debug, Clone, PartialEq)]

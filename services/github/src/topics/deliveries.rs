@@ -8,9 +8,9 @@ use hyper::header::LINK;
 use hyper::{HeaderMap, Method};
 use serde::Deserialize;
 
+use super::Bridge;
 use crate::access::{Access, PAGE};
 use crate::refusal::Refusal;
-use crate::topics::Bridge;
 
 /// GitHub keeps them for three days; of a very busy App, this many are looked through.
 const MOST_PAGES: usize = 50;
