@@ -1,0 +1,25 @@
+-- Descriptions: Steps and waits.
+
+comment on function devart.begin_step is
+    'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
+    'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.complete_step is
+    'Saves a step''s result (up to 1 MiB), settles its hold if one is given, and extends the '
+    'lease, in one transaction.';
+comment on function devart.fail_step is
+    'Records a step''s error. The step can run again; one with the effect once needs approval '
+    'first.';
+comment on function devart.confirm_step is
+    'Confirms that an interrupted once step did happen, so that its task continues with this '
+    'result. For supervisors.';
+comment on function devart.await_event is
+    'Waits for an event with this name and key. Returns the outcome, or null if the task is now '
+    'WAITING and its lease has ended. otherwise is the payload on timeout.';
+comment on function devart.await_children is
+    'Waits until all children of the task have ended. Returns up to 1,000 of them, or null if the '
+    'task is now WAITING.';
+comment on function devart.sleep_until is
+    'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
+comment on function devart.emit_event is
+    'Emits an event and wakes the tasks that wait for it. Only the first event with a name and '
+    'key counts; it is kept for 30 days.';

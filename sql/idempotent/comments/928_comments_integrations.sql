@@ -1,0 +1,39 @@
+-- Descriptions: Sandboxes, GitHub and Telegram.
+
+comment on function devart.request_sandbox is
+    'Requests a sandbox for an agent. egress lists the hosts that it may reach. It lasts '
+    'ttl_seconds, and no longer than the lease of its task.';
+comment on function devart.extend_sandbox is
+    'Extends a sandbox''s lifetime by seconds, up to sandbox_max_seconds from now.';
+comment on function devart.terminate_sandbox is
+    'Ends a sandbox and discards its files.';
+comment on function devart.use_sandbox is
+    'Authorizes and records an action in a sandbox: exec, logs, read or write.';
+comment on function devart.find_sandboxes is
+    'Returns the ids of visible sandboxes that match all non-null filters, newest first.';
+comment on function devart.sandbox_action is
+    'Returns the text to approve before a task with untrusted input gets a sandbox with network '
+    'access.';
+comment on function devart.set_github_rule is
+    'Sets which workflow or task a GitHub event starts, for a repository (owner/name), an owner '
+    '(owner/*) or all (*). For admins.';
+comment on function devart.delete_github_rule is
+    'Deletes a GitHub rule. Work that it started continues. For admins.';
+comment on function devart.github_feedback is
+    'Posts a comment, a check result or a review on a pull request. Agents can post only for '
+    'their current task. With approved, the exact text must have been approved.';
+comment on function devart.task_pull_request is
+    'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.webhook_deliveries is
+    'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
+comment on function devart.redeliver_github is
+    'Asks GitHub to send a webhook delivery again. For supervisors.';
+comment on function devart.verify_github_signature is
+    'Checks an X-Hub-Signature-256 header against a body and a secret, in constant time.';
+comment on function devart.create_telegram_link_code is
+    'Returns a single-use code that links a Telegram user to the caller''s account. Operators '
+    'name the account.';
+comment on function devart.has_telegram_link is
+    'Returns whether the caller''s account is linked to Telegram.';
+comment on function devart.unlink_telegram is
+    'Removes the Telegram link of the caller or, for admins, of another user.';
