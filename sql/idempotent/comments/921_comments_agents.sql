@@ -1,7 +1,8 @@
 -- Descriptions: Agents and leases.
 
 comment on function devart.register_agent is
-    'Registers an agent. Returns its row and its first API key, which is shown only once.';
+    'Registers an agent. Returns its row as JSON, with its first API key, which is shown only '
+    'once.';
 comment on function devart.rotate_agent_key is
     'Issues another API key for an agent. The older key works until it is revoked; at most two '
     'can be live.';

@@ -3,7 +3,7 @@
 comment on function devart.reserve_charge is
     'Creates a hold for estimate_usd, or for the price of usage. With both, the dollars are held '
     'and usage is the call''s maximum. With neither, recent costs decide. A refusal is a result '
-    'with allowed = false, not an error.';
+    'with admitted = false, not an error.';
 comment on function devart.dispatch_task is
     'Reserves like reserve_charge. With ask, a refusal for lack of budget also ends the lease and '
     'makes the task await approval.';

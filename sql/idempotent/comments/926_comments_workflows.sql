@@ -9,7 +9,7 @@ comment on function devart.trigger_workflow is
     'Validates the variables, starts a run and returns its id. The same idempotency_key returns '
     'the first run.';
 comment on function devart.check_workflow_completion is
-    'Returns the status and progress of a run.';
+    'Returns the status of a run.';
 comment on function devart.run_templates is
     'Lists the task templates of a run with their status, times and cost.';
 comment on function devart.run_cost is

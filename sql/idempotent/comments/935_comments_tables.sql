@@ -3,7 +3,7 @@
 comment on table devart.agent_sandboxes is
     'Sandboxes, with their desired and observed state. Created by request_sandbox.';
 comment on view devart.agent_status_summary is
-    'Agents counted by status.';
+    'Agents and their tasks in progress, counted by agent status.';
 comment on table devart.agents is
     'Registered agents with their capabilities and last heartbeat.';
 comment on table devart.alerts is

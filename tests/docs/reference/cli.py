@@ -16,7 +16,7 @@ _LISTED = re.compile(r"^  ([a-z][a-z-]*)(?:  |$)", re.MULTILINE)
 def _help(command: list[str]) -> str | None:
     # clap prints the values of environment variables, so pass none.
     environment = {"PATH": os.environ["PATH"]}
-    result = subprocess.run(  # noqa: S603 - our own program
+    result = subprocess.run(
         [*command, "--help"], capture_output=True, text=True, env=environment, check=False
     )
     is_its_own = f"Usage: {' '.join(command)}" in result.stdout

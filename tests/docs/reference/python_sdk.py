@@ -70,6 +70,7 @@ def _own_members(cls: type) -> list[tuple[str, Any]]:
     }
     if cls is devart.AsyncAgentSDK:
         described = set(dir(devart.AgentSDK)) - {"start_consuming"}
+    described.add("from_json")  # Only the SDK itself parses responses.
     ours = {name for base in cls.__mro__ if "devart" in base.__module__ for name in vars(base)}
     return [(name, getattr(cls, name)) for name in sorted(ours - described) if name[0] != "_"]
 

@@ -40,15 +40,18 @@ _DOMAINS = """
 
 def query(sql: str) -> list[dict[str, Any]]:
     """Return the rows of a query."""
-    command = ["psql", "-XAt", "-d", os.environ["DATABASE_URL"]]
+    # The search path decides which type names are qualified.
+    command = ["psql", "-XAtq", "-d", os.environ["DATABASE_URL"], "-c", "set search_path = public"]
     command += ["-c", f"select coalesce(json_agg(q), '[]') from ({sql}) q"]
-    rows: list[dict[str, Any]] = json.loads(subprocess.check_output(command))  # noqa: S603
+    rows: list[dict[str, Any]] = json.loads(subprocess.check_output(command))
     return rows
 
 
 def _short(text: str) -> str:
     """Remove the casts of default values, and shorten type names."""
-    text = re.sub(r"::[\w. ]+(?:\[\])?", "", text.replace("timestamp with time zone", "timestamptz"))
+    text = re.sub(
+        r"::[\w. ]+(?:\[\])?", "", text.replace("timestamp with time zone", "timestamptz")
+    )
     return text.replace(" DEFAULT ", " = ").replace("NULL", "null")
 
 
