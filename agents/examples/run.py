@@ -76,6 +76,7 @@ def _start_agent(
     options = [f"--capability={capability}" for capability in capabilities]
     key = _devart("agent", "register", f"example-{name}-{secrets.token_hex(3)}", *options)
     environment = {**os.environ, **settings, "DEVART_API_KEY": key, "NO_PROXY": "127.0.0.1"}
+    environment.setdefault("DEVART_MODEL", "mock")
     return subprocess.Popen([sys.executable, "agent.py"], cwd=_EXAMPLES / name, env=environment)
 
 

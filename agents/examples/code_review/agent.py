@@ -25,12 +25,12 @@ def main() -> int:
         level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s"
     )
     # devart's own log says all of it.
-    for library in ("httpx", "aiormq", "aio_pika"):
+    for library in ("httpx", "httpx2", "aiormq", "aio_pika"):
         logging.getLogger(library).setLevel(logging.CRITICAL)
     try:
         with AgentSDK.from_env() as sdk:
             purse = Purse(sdk, os.environ.get("DEVART_SERVICE_ID") or None)
-            reviewer = Reviewer(sdk, purse, Model.from_env())
+            reviewer = Reviewer(sdk, purse, _model(sdk))
             parts = Parts(sdk, purse, reviewer)
 
             def handle(task: Task) -> dict[str, Any]:
@@ -45,6 +45,13 @@ def main() -> int:
         return 1
     _log.info("stopped after %d task(s)", taken)
     return 0
+
+
+def _model(sdk: AgentSDK) -> Model | None:
+    if name := os.environ.get("DEVART_MODEL"):
+        return Model(sdk, name)
+    _log.warning("DEVART_MODEL is not set: reviewing by rules only. See `devart model list`.")
+    return None
 
 
 def _parse_options() -> argparse.Namespace:

@@ -9,18 +9,25 @@ from findings import Finding, verdict_on
 
 from devart import AgentSDK, Conflict, Forbidden, NotFound, ReviewComment, Task
 
-_CONCLUSIONS = {"changes requested": "failure", "comments": "neutral", "looks fine": "success"}
+_CONCLUSIONS = {
+    "changes requested": "failure",
+    "comments": "neutral",
+    "review incomplete": "neutral",
+    "looks fine": "success",
+}
 _MAX_REMARKS = 30
 # Of a task that somebody made by hand: there is no pull request behind it.
 _NOT_GITHUBS = (Forbidden, NotFound)
 
 
-def write_answer(findings: Sequence[Finding]) -> dict[str, Any]:
+def write_answer(findings: Sequence[Finding], *, incomplete: bool = False) -> dict[str, Any]:
     """Return the review: a verdict, a text for the whole, and remarks on lines."""
-    verdict = verdict_on(findings)
+    verdict = verdict_on(findings, incomplete=incomplete)
     on_lines = [finding for finding in findings if finding.line]
     shown, left_out = on_lines[:_MAX_REMARKS], len(on_lines[_MAX_REMARKS:])
     points = [f"{finding.severity}: {finding.message}" for finding in findings if not finding.line]
+    if incomplete:
+        points.append("The model's reply was cut off at its output limit; only rules were applied.")
     if shown:
         points.append(f"{len(shown)} remark(s) on lines")
     if left_out:

@@ -39,11 +39,13 @@ def findings_of(*results: dict[str, Any]) -> list[Finding]:
     return sorted(found, key=lambda finding: -finding.risk)
 
 
-def verdict_on(findings: Iterable[Finding]) -> str:
+def verdict_on(findings: Iterable[Finding], *, incomplete: bool = False) -> str:
     """Say in two words what the findings come to."""
     severities = {finding.severity for finding in findings}
     if "error" in severities:
         return "changes requested"
+    if incomplete:
+        return "review incomplete"
     return "comments" if "warning" in severities else "looks fine"
 
 

@@ -44,8 +44,9 @@ class Parts:
 
     def _summary(self, task: Task) -> dict[str, Any]:
         findings = findings_of(task.payload["review"], task.payload["security"])
+        written = write_answer(findings, incomplete=task.payload["review"].get("incomplete", False))
         answer: dict[str, Any] = self._purse.buy(
-            task, "write", _SUMMARY_USD, lambda: Bought(write_answer(findings), _SUMMARY_USD)
+            task, "write", _SUMMARY_USD, lambda: Bought(written, _SUMMARY_USD)
         )
         # An agent that dies here has paid for the words, and the next one finds them.
         return answer

@@ -9,7 +9,7 @@ from typing import Any
 
 from answer import publish, write_answer
 from findings import Finding, findings_of, risk_of, verdict_on
-from model import Model, ask_about, is_cut, most_tokens
+from model import Model, ask_about, is_cut
 from purse import Bought, Purse
 from review import price_usd, review
 from security import check
@@ -50,7 +50,8 @@ class Reviewer:
     def handle(self, task: Task) -> dict[str, Any]:
         """Review the pull request of a task with all rules, and say so there."""
         result = self._review(task, lambda pull, files: [*review(pull, files), *check(pull, files)])
-        return {**result, **publish(self._sdk, task, write_answer(findings_of(result)))}
+        answer = write_answer(findings_of(result), incomplete=result["incomplete"])
+        return {**result, **publish(self._sdk, task, answer)}
 
     def review(self, task: Task) -> dict[str, Any]:
         """Return what a review finds, but for what `check` does."""
@@ -58,6 +59,7 @@ class Reviewer:
 
     def _review(self, task: Task, rules: Rules) -> dict[str, Any]:
         pull, files, unread = self._read(task)
+        incomplete = False
         if self._model is None:
             price = price_usd(pull)
             found = self._purse.buy(
@@ -67,12 +69,11 @@ class Reviewer:
             model, question = self._model, ask_about(pull, files)
             if is_cut(question) and _PART not in unread:
                 unread = [*unread, _PART]
-            found = self._purse.buy(
-                task, "ask the model", most_tokens(question), lambda: model.review(question)
-            )
-            found = [*found, *map(asdict, rules(pull, files))]
+            by_model = model.review(task, question)
+            incomplete = by_model is None
+            found = [*map(asdict, [*(by_model or []), *rules(pull, files)])]
         findings = [*unread, *(Finding(**finding) for finding in found)]
-        verdict, risk = verdict_on(findings), risk_of(findings)
+        verdict, risk = verdict_on(findings, incomplete=incomplete), risk_of(findings)
         summary = (
             f"{pull} by {pull.author or 'somebody'}: {verdict}, {len(findings)} finding(s), "
             f"risk {risk} of 100"
@@ -82,6 +83,7 @@ class Reviewer:
             "reviewer": "rules" if self._model is None else f"{self._model.name} and rules",
             "summary": summary,
             "verdict": verdict,
+            "incomplete": incomplete,
             "risk_score": risk,
             "findings": [asdict(finding) for finding in findings],
         }

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
-import httpx
+import httpx2
 import pytest
 from answer import write_answer
 from findings import Finding, findings_of
@@ -14,7 +13,7 @@ from parts import Parts
 from purse import Purse
 from reviewer import Reviewer
 
-from devart import Task, TaskDeclined
+from devart import TaskDeclined
 from devart.testing import Rehearsal
 
 PULL = {
@@ -103,33 +102,31 @@ def test_people_see_all_that_is_published() -> None:
     assert many["body"].endswith("- 10 more, for which there is no room")
 
 
-def asked_model(answer: Callable[[httpx.Request], httpx.Response]) -> Model:
-    transport = httpx.MockTransport(answer)
-    return Model(httpx.Client(base_url="https://model.invalid/v1", transport=transport), "m-1")
+def with_model(
+    content: str, finish_reason: str = "stop", prompts: list[str] | None = None, **options: Any
+) -> tuple[Rehearsal, Reviewer]:
+    """Return a reviewer whose model always gives this reply."""
+
+    def reply(request: httpx2.Request) -> httpx2.Response:
+        if prompts is not None:
+            prompts.append(request.content.decode())
+        choice = {"finish_reason": finish_reason, "message": {"content": content}}
+        return httpx2.Response(200, json={"choices": [choice]})
+
+    http = httpx2.Client(transport=httpx2.MockTransport(reply))
+    rehearsal = Rehearsal(gateway={"api_key": "test", "http_client": http}, **options)
+    return rehearsal, reviewer(rehearsal, Model(rehearsal.sdk, "m-1"))
 
 
-def said(content: str) -> httpx.Response:
-    usage = {"prompt_tokens": 1200, "completion_tokens": 80}
-    return httpx.Response(
-        200, json={"choices": [{"message": {"content": content}}], "usage": usage}
-    )
-
-
-def test_a_model_sees_the_lines_and_is_paid_once() -> None:
-    asked: list[str] = []
-
-    def answer(request: httpx.Request) -> httpx.Response:
-        assert request.url.path == "/v1/chat/completions"
-        asked.append(request.content.decode())
-        finding = '{"path": "hello.py", "line": 3, "severity": "error", "message": "It hangs."}'
-        return said(f'{{"findings": [{finding}]}}')
-
-    rehearsal = Rehearsal(patches=PATCHES, crash_after=("ask the model",))
-    result = rehearsal.run(reviewer(rehearsal, asked_model(answer)).handle, PULL)
-    assert len(asked) == 1
-    assert "     3 + breakpoint()" in asked[0]
+def test_a_model_sees_the_lines_and_only_the_gateway_bills_it() -> None:
+    prompts: list[str] = []
+    finding = '{"path": "hello.py", "line": 3, "severity": "error", "message": "It hangs."}'
+    rehearsal, agent = with_model(f'{{"findings": [{finding}]}}', prompts=prompts, patches=PATCHES)
+    result = rehearsal.run(agent.handle, PULL)
+    assert ["     3 + breakpoint()" in prompt for prompt in prompts] == [True]
     assert (result["reviewer"], result["verdict"]) == ("m-1 and rules", "changes requested")
     assert rehearsal.reviews[0]["comments"][0]["body"] == "It hangs."
+    assert rehearsal.spent_usd == 0
 
 
 @pytest.mark.parametrize(
@@ -137,34 +134,31 @@ def test_a_model_sees_the_lines_and_is_paid_once() -> None:
     ["", "Fine!", "[]", "null", '{"findings": 7}', '{"findings": ["x"]}', '{"findings": [{}]}'],
 )
 def test_a_model_may_answer_anything(content: str) -> None:
-    rehearsal = Rehearsal()
-    result = rehearsal.run(reviewer(rehearsal, asked_model(lambda _: said(content))).review, PULL)
+    rehearsal, agent = with_model(content)
+    result = rehearsal.run(agent.review, PULL)
     assert [finding.rule for finding in findings_of(result)] == ["model"]
     assert result["verdict"] == "changes requested"
 
 
+def test_a_reply_that_was_cut_off_neither_fails_nor_passes_the_pull_request() -> None:
+    rehearsal, agent = with_model('{"findings": [{"path": "hel', "length")
+    result = rehearsal.run(agent.handle, PULL)
+    assert (result["findings"], result["verdict"]) == ([], "review incomplete")
+    assert "cut off" in rehearsal.reviews[0]["body"]
+    assert rehearsal.conclusions[0]["conclusion"] == "neutral"
+    summary = part(Rehearsal(), "summary", review=result, security={"findings": []})
+    assert summary["verdict"] == "review incomplete"
+
+
 def test_what_the_model_was_not_shown_does_not_pass_for_fine() -> None:
-    rehearsal = Rehearsal(patches={"long.py": "@@ -0,0 +1 @@\n+" + "x" * 100_000})
-    model = asked_model(lambda _: said('{"findings": []}'))
-    result = rehearsal.run(reviewer(rehearsal, model).review, PULL)
+    patches = {"long.py": "@@ -0,0 +1 @@\n+" + "x" * 100_000}
+    rehearsal, agent = with_model('{"findings": []}', patches=patches)
+    result = rehearsal.run(agent.review, PULL)
     assert [finding.rule for finding in findings_of(result)] == ["unread"]
     assert result["verdict"] == "comments"
 
 
 def test_places_and_weights_that_make_no_sense_are_left_out() -> None:
     odd = '{"findings": [{"path": "a", "line": "7", "severity": "fatal", "message": 3}]}'
-    rehearsal = Rehearsal()
-    result = rehearsal.run(reviewer(rehearsal, asked_model(lambda _: said(odd))).review, PULL)
-    assert findings_of(result) == [Finding("model", "info", "3")]
-
-
-def test_what_a_provider_refuses_costs_nothing() -> None:
-    rehearsal = Rehearsal()
-    model = asked_model(lambda _: httpx.Response(400, text="no such model"))
-
-    def handle(task: Task) -> Any:
-        return reviewer(rehearsal, model).review(task)
-
-    with pytest.raises(httpx.HTTPStatusError):
-        rehearsal.run(handle, PULL)
-    assert rehearsal.spent_usd == 0
+    rehearsal, agent = with_model(odd)
+    assert findings_of(rehearsal.run(agent.review, PULL)) == [Finding("model", "info", "3")]

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from model import Model
 from parts import Parts
 from report import write_report
 from search import best_passages
@@ -28,10 +29,12 @@ class Researcher:
 
     Args:
         library: the folder below which a task may name a folder to read; None allows none.
+        model: writes the answer; without one the report only quotes the passages.
     """
 
-    def __init__(self, library: Path | None) -> None:
+    def __init__(self, library: Path | None, model: Model | None = None) -> None:
         self._library = library
+        self._model = model
 
     def handle(self, task: Task) -> dict[str, Any]:
         """Read, search, write. A task whose payload makes no sense is left to others."""
@@ -49,7 +52,8 @@ class Researcher:
             len({passage.source for passage in passages}),
             len(sources),
         )
-        return write_report(question, passages, read=len(sources))
+        answer = self._model.answer(task, question, passages) if self._model else None
+        return write_report(question, passages, read=len(sources), answer=answer)
 
 
 def main() -> int:
@@ -58,17 +62,19 @@ def main() -> int:
         level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s"
     )
     # devart's own log says all of it.
-    for library in ("httpx", "aiormq", "aio_pika"):
+    for library in ("httpx", "httpx2", "aiormq", "aio_pika"):
         logging.getLogger(library).setLevel(logging.CRITICAL)
     folder = Path(os.environ.get("RESEARCH_LIBRARY") or Path(__file__).with_name("library"))
-    researcher, parts = Researcher(folder), Parts(folder)
-
-    def handle(task: Task) -> Any:
-        is_part = isinstance(task.payload, dict) and "part" in task.payload
-        return parts.handle(task) if is_part else researcher.handle(task)
-
     try:
         with AgentSDK.from_env() as sdk:
+            name = os.environ.get("DEVART_MODEL")
+            model = Model(sdk, name) if name else None
+            researcher, parts = Researcher(folder, model), Parts(folder, model)
+
+            def handle(task: Task) -> Any:
+                is_part = isinstance(task.payload, dict) and "part" in task.payload
+                return parts.handle(task) if is_part else researcher.handle(task)
+
             sdk.start_consuming(handle, int(os.environ.get("DEVART_PREFETCH") or 1))
     except (DevartError, ValueError) as error:
         _log.error("the agent cannot work: %s", error)

@@ -7,6 +7,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+from model import Model
 from report import write_report
 from search import Passage, best_passages
 from sources import Source, SourceError, load_sources
@@ -21,11 +22,13 @@ class Parts:
 
     Args:
         library: the folder below which a task may name a folder to read; None allows none.
+        model: writes the answer; without one the report only quotes the passages.
     """
 
-    def __init__(self, library: Path | None) -> None:
+    def __init__(self, library: Path | None, model: Model | None = None) -> None:
         self._library = library
-        self._parts: dict[str, Callable[[dict[str, Any]], Any]] = {
+        self._model = model
+        self._parts: dict[str, Callable[[Task], Any]] = {
             "plan": self._plan,
             "read": self._read,
             "summary": self._summary,
@@ -36,23 +39,26 @@ class Parts:
         part = self._parts.get(task.payload["part"])
         if part is None:
             raise TaskDeclined(f"there is no part {task.payload['part']!r}")
-        return part(task.payload)
+        return part(task)
 
-    def _plan(self, payload: dict[str, Any]) -> dict[str, list[str]]:
-        return {"texts": [source.name for source in self._sources(payload)]}
+    def _plan(self, task: Task) -> dict[str, list[str]]:
+        return {"texts": [source.name for source in self._sources(task.payload)]}
 
-    def _read(self, payload: dict[str, Any]) -> list[dict[str, Any]]:
+    def _read(self, task: Task) -> list[dict[str, Any]]:
+        payload = task.payload
         texts = [source for source in self._sources(payload) if source.name == payload["text"]]
         passages = best_passages(payload["question"], texts, _PASSAGES_OF_A_TEXT)
         if not passages:
             raise TaskFailed(f"{payload['text']} says nothing about it", retryable=False)
         return [asdict(passage) for passage in passages]
 
-    def _summary(self, payload: dict[str, Any]) -> dict[str, Any]:
+    def _summary(self, task: Task) -> dict[str, Any]:
+        payload, question = task.payload, task.payload["question"]
         # What a text that failed has found is None.
         found = [passages for passages in payload["found"] if passages]
         passages = [Passage(**passage) for of_text in found for passage in of_text]
-        return write_report(payload["question"], passages, read=len(payload["found"]))
+        answer = self._model.answer(task, question, passages) if self._model else None
+        return write_report(question, passages, read=len(payload["found"]), answer=answer)
 
     def _sources(self, payload: dict[str, Any]) -> list[Source]:
         try:

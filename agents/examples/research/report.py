@@ -10,15 +10,19 @@ from search import Passage
 _MAX_EXCERPT_CHARACTERS = 400
 
 
-def write_report(question: str, passages: Sequence[Passage], *, read: int) -> dict[str, Any]:
+def write_report(
+    question: str, passages: Sequence[Passage], *, read: int, answer: str | None = None
+) -> dict[str, Any]:
     """Return a task's result: the report in Markdown, and its sources as data.
 
     Args:
         question: what was asked.
         passages: what was found, the best first.
         read: how many texts were read.
+        answer: a model's answer, which is shown above the passages.
     """
-    answer = summarize(question, passages)
+    quoted = _quote(passages)
+    body = f"{answer}\n\n## Passages\n\n{quoted}" if answer else quoted
     sources = [
         {
             "number": number,
@@ -28,7 +32,7 @@ def write_report(question: str, passages: Sequence[Passage], *, read: int) -> di
         }
         for number, passage in enumerate(passages, start=1)
     ]
-    lines = [f"# {question}", "", answer, "", "## Sources", ""]
+    lines = [f"# {question}", "", body, "", "## Sources", ""]
     lines += [f"{entry['number']}. {entry['source']}, line {entry['line']}" for entry in sources]
     return {
         "question": question,
@@ -38,14 +42,7 @@ def write_report(question: str, passages: Sequence[Passage], *, read: int) -> di
     }
 
 
-def summarize(question: str, passages: Sequence[Passage]) -> str:
-    """Answer the question from the passages, each statement with its source's number.
-
-    A model call belongs here: give it `question` and the numbered passages, ask for an answer that
-    cites them, and charge what it cost (`AgentSDK.charge`). Until then the passages speak for
-    themselves.
-    """
-    del question  # a model would be given it
+def _quote(passages: Sequence[Passage]) -> str:
     if not passages:
         return "The texts say nothing about this."
     return "\n\n".join(

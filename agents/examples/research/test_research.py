@@ -6,13 +6,15 @@ import json
 from pathlib import Path
 from typing import Any
 
+import httpx2
 import pytest
 from agent import Researcher
+from model import Model
 from search import best_passages, split
 from sources import Source
 
 from devart import TaskDeclined
-from devart.testing import make_task
+from devart.testing import Rehearsal, make_task
 
 _HERE = Path(__file__).parent
 _TEXT = "# Bees\n\nBees make honey.\nThey live in hives.\n\nWasps make none.\n"
@@ -37,6 +39,32 @@ def test_a_report_cites_what_it_says(researcher: Researcher) -> None:
     )
     assert "1. animals/bees.md, line 3" in result["report"]
     assert result["texts_read"] == 1
+
+
+@pytest.mark.parametrize(
+    ("question", "finish_reason", "calls", "said"),
+    [
+        ("Who makes honey?", "stop", 1, "Bees do [1].\n\n## Passages\n\nBees make honey."),
+        ("Who makes honey?", "length", 1, "cut off at the output limit"),
+        ("Who won the election?", "stop", 0, "say nothing"),
+    ],
+)
+def test_a_model_answers_from_the_passages(
+    question: str, finish_reason: str, calls: int, said: str
+) -> None:
+    prompts: list[str] = []
+
+    def reply(request: httpx2.Request) -> httpx2.Response:
+        prompts.append(request.content.decode())
+        choice = {"finish_reason": finish_reason, "message": {"content": "Bees do [1]."}}
+        return httpx2.Response(200, json={"choices": [choice]})
+
+    http = httpx2.Client(transport=httpx2.MockTransport(reply))
+    rehearsal = Rehearsal(gateway={"api_key": "test", "http_client": http})
+    researcher = Researcher(None, Model(rehearsal.sdk, "m"))
+    result = rehearsal.run(researcher.handle, {"question": question, "files": {"a": _TEXT}})
+    assert said in result["report"]
+    assert ["[1] Bees make honey." in prompt for prompt in prompts] == [True] * calls
 
 
 def test_given_files_are_read_as_well(researcher: Researcher) -> None:
