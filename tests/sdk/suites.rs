@@ -94,6 +94,8 @@ suites! {
         "examples/research" ["test_research.py", "test_parts.py"]
     the_example_of_a_pipeline_passes_its_tests:
         "examples/pipeline" ["test_pipeline.py"]
+    the_template_installs_as_its_readme_says:
+        "sdk" ["tests/test_template_readme.py"]
     the_template_passes_its_tests:
         "template" ["test_agent.py"]
 }

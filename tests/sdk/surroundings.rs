@@ -42,7 +42,7 @@ impl Surroundings {
         Ok(Self {
             admin: token("admin").await?,
             supervisor: token("supervisor").await?,
-            word_counter: db.agent(&["word-count"]).await?,
+            word_counter: db.agent(&["summarize"]).await?,
             _guard: guard(&api)?,
             api,
             db,

@@ -39,7 +39,10 @@ async def work_in_thread(task: Task) -> None:
 
 async def block_the_loop(task: Task) -> None:
     """Do the same, and let nothing else run on the loop."""
-    work(task)
+    _say("working")
+    # In short sleeps: a signal that arrives just before one does not interrupt it.
+    for _ in range(task.payload["seconds"] * 100):
+        time.sleep(0.01)
 
 
 def work_in_child(task: Task) -> None:

@@ -69,7 +69,7 @@ def test_the_task_leaves_while_people_decide(api: StandIn) -> None:
     api.script("approvals", json_answer(id="1", status="PENDING"))
     with Client(api.url, "dva_x") as client:
         task = make_task()
-        with pytest.raises(TaskWaits, match="people decide about a byte"):
+        with pytest.raises(TaskWaits, match="for approval of a byte"):
             client.request_approval(
                 b"\xff", task=task, summary="a byte", cost="0.5", expires_in=60.5
             )

@@ -28,7 +28,7 @@ def sdk(api: StandIn) -> Iterator[AgentSDK]:
 @pytest.mark.parametrize("argument", ["required_capabilities", "depends_on"])
 @pytest.mark.parametrize("value", ["gpu", b"gpu", 3, [1], [None]])
 def test_one_text_is_not_taken_for_its_letters(sdk: AgentSDK, argument: str, value: Any) -> None:
-    with pytest.raises(TypeError, match=f"{argument} must be a list of texts"):
+    with pytest.raises(TypeError, match=f"{argument} must be a list of strings"):
         sdk.create_task("T", **{argument: value})
 
 
@@ -173,7 +173,7 @@ def test_an_idempotency_key_is_what_a_header_can_carry(sdk: AgentSDK, key: str) 
 @pytest.mark.parametrize("key", [" ", "part 1 ", " part 1"])
 def test_an_idempotency_key_has_no_blank_at_its_ends(sdk: AgentSDK, key: str) -> None:
     for call in _calls_with(sdk, key):
-        with pytest.raises(ValueError, match=r"^(idempotency_)?key must .* without a blank"):
+        with pytest.raises(ValueError, match=r"^(idempotency_)?key must .* without leading"):
             call()
 
 

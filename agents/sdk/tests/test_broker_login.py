@@ -116,7 +116,7 @@ def test_an_api_that_is_away_counts_as_a_broker_that_is_away(
     with agent(api, f"amqp://{door.address}"):
         eventually(lambda: bool(door.logins))
     assert door.logins[0] == f"\0{_ID}\0{_KEY}"
-    assert "RabbitMQ cannot be reached" in caplog.text
+    assert "cannot reach RabbitMQ" in caplog.text
     assert "s3cret" not in caplog.text
 
 

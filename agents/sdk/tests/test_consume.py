@@ -251,7 +251,7 @@ def test_a_message_is_kept_while_the_api_is_away(
             eventually(lambda: broker.consumers() == 1)
             network.cut()
             broker.invite(task_id)
-            eventually(lambda: "could not take a task" in caplog.text)
+            eventually(lambda: "could not claim a task" in caplog.text)
             network.heal()
             eventually(lambda: _status(admin, task_id) == "DONE")
         assert sdk.claimed == []
@@ -318,7 +318,7 @@ def test_the_password_of_the_broker_is_in_no_message(
         url = network.url.replace("@", "-but-wrong@")
         with caplog.at_level(logging.DEBUG), AgentSDK(admin.api_url, agent.api_key, url) as sdk:
             with consuming(sdk, lambda _: None):
-                eventually(lambda: "RabbitMQ cannot be reached" in caplog.text)
+                eventually(lambda: "cannot reach RabbitMQ" in caplog.text)
             assert "-but-wrong" not in caplog.text + repr(sdk)
 
 

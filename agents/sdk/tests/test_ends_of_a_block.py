@@ -38,7 +38,7 @@ def test_an_exception_is_no_word_on_what_was_spent(
     with pytest.raises(CallFailedError), client.spend("s", estimate="0.4"):
         raise CallFailedError
     assert ledger.money == money("0.4")
-    assert "was settled at the end of its block" in caplog.text
+    assert "Charged the full estimate ($0.4)" in caplog.text
 
 
 def test_an_exception_in_a_coroutine_is_no_word_on_what_was_spent(ledger: Ledger) -> None:
@@ -331,7 +331,7 @@ def test_a_cost_beside_another_is_reported(
         client.settle(spend.hold_id, "0.2")
         with pytest.raises(Conflict):
             spend.settle("0.3")
-    assert "have it corrected" in caplog.text
+    assert "Ask an admin to correct it" in caplog.text
     assert "0.3" in caplog.text
 
 
@@ -397,7 +397,7 @@ def test_a_cost_that_was_not_delivered_is_delivered_when_the_api_is_back(
     ledger.script("settle", *[problem(503)] * 10_000)
     with client.spend("s", estimate="0.4") as spend, pytest.raises(Unavailable):
         spend.settle("0.1")
-    assert "is tried again" in caplog.text
+    assert "retrying until" in caplog.text
     assert ledger.money == money("0", held="0.4")
     ledger.unscript("settle")
     eventually(lambda: ledger.money == money("0.1"))
@@ -438,9 +438,9 @@ def test_a_client_that_is_closed_meanwhile_tells_people_what_it_cannot_deliver(
         client.close()
         with pytest.raises(Unavailable):
             spend.settle("0.6")
-    told = [one.message for one in caplog.records if "do it by hand" in one.message]
+    told = [one.message for one in caplog.records if "settle it manually" in one.message]
     assert len(told) == 1
-    assert f"hold {spend.hold_id} was not settled" in told[0]
+    assert f"could not settle hold {spend.hold_id}" in told[0]
     assert "0.6" in told[0]
 
 
@@ -452,8 +452,8 @@ def test_a_block_whose_connections_are_closed_tells_people_what_it_cost(
         client._transport._connections.http.close()
         with pytest.raises(RuntimeError, match="closed"):
             spend.settle("0.6")
-    told = [one.message for one in caplog.records if "do it by hand" in one.message]
-    assert f"hold {spend.hold_id} was not settled" in told[0]
+    told = [one.message for one in caplog.records if "settle it manually" in one.message]
+    assert f"could not settle hold {spend.hold_id}" in told[0]
     assert "0.6" in told[0]
 
 
@@ -474,7 +474,7 @@ def test_a_cost_that_is_never_delivered_is_told_to_people(
         pytest.raises(Unavailable),
     ):
         spend.settle(usage={"token": 7})
-    told = [one.message for one in caplog.records if "do it by hand" in one.message]
+    told = [one.message for one in caplog.records if "settle it manually" in one.message]
     assert len(told) == 1
-    assert f"hold {spend.hold_id} was not settled" in told[0]
+    assert f"could not settle hold {spend.hold_id}" in told[0]
     assert "{'token': 7}" in told[0]

@@ -63,4 +63,4 @@ def test_a_refused_argument_is_named() -> None:
 
 @pytest.mark.parametrize("body", [None, "<html>", [], {}])
 def test_an_answer_of_a_proxy_is_an_error_all_the_same(body: object) -> None:
-    assert str(error_from_problem(502, body)) == "the API answered 502 (502 error)"
+    assert str(error_from_problem(502, body)) == "the API returned status 502 (502 error)"

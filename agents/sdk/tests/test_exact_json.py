@@ -47,7 +47,7 @@ def test_a_value_that_contains_itself_is_a_value_error() -> None:
 
 
 def test_an_unknown_type_is_a_type_error() -> None:
-    with pytest.raises(TypeError, match="a object has no JSON form"):
+    with pytest.raises(TypeError, match="a object is not JSON serializable"):
         exact_json.encode({"values": object()})
 
 

@@ -78,7 +78,7 @@ def test_an_extension_has_one_size(client: Client, arguments: dict[str, Any]) ->
 
 
 def test_nothing_is_widened_before_the_block(client: Client) -> None:
-    with pytest.raises(RuntimeError, match="within the block"):
+    with pytest.raises(RuntimeError, match="inside the `with` block"):
         client.spend("s", estimate="0.4").extend("0.1")
 
 
@@ -226,7 +226,7 @@ def test_the_words_of_a_provider_are_one_line(ledger: Ledger, client: Client) ->
         assert spend.defer_from(refused)
         spend.release()
     [reason] = [one["reason"] for one in ledger.deferred]
-    assert reason.startswith("asked for by its provider: busy\\x00\\x0abusy")
+    assert reason.startswith("rate-limited by the provider: busy\\x00\\x0abusy")
     assert 500 < len(reason) < 1000
 
 

@@ -81,7 +81,7 @@ def test_a_pool_says_that_it_knows_of_no_task(
         ledger.offer()
     client.run(handle, 2)
     pool().shutdown()
-    assert ["knows of no task" in str(error) for error in errors] == [True, True]
+    assert ["no current task" in str(error) for error in errors] == [True, True]
     assert ledger.money == money("0")
 
 
@@ -93,7 +93,7 @@ def test_a_pool_of_a_handler_says_so_whichever_client_spends(
         _clients.append(another)
         errors: list[BaseException | None] = []
         client.run(lambda _: errors.append(pool.submit(_spend).exception()), 1)
-    assert "knows of no task" in str(errors)
+    assert "no current task" in str(errors)
 
 
 def test_a_process_of_a_program_that_does_not_consume_spends_for_no_task(
@@ -126,7 +126,7 @@ def test_a_pool_that_is_older_than_the_work_says_so_however_it_was_started(
 
         client.run(handle, 1)
         pool.submit(_spend_by_own_client, ledger.url).result()
-    assert "knows of no task" in str(errors)
+    assert "no current task" in str(errors)
     assert _paid_for(ledger) == [None, None]
 
 
@@ -142,7 +142,7 @@ def test_a_pool_says_so_however_it_is_started_and_whoever_made_the_client(
             errors.append(pool.submit(_spend_by_own_client, ledger.url).exception())
 
     client.run(handle, 1)
-    assert "knows of no task" in str(errors)
+    assert "no current task" in str(errors)
     with ProcessPoolExecutor(1, multiprocessing.get_context(method)) as pool:
         pool.submit(_spend_by_own_client, ledger.url).result()
     assert _paid_for(ledger) == [None]

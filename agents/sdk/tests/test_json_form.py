@@ -101,12 +101,12 @@ def test_values_have_a_form(value: Any, form: Any) -> None:
 @pytest.mark.parametrize(
     ("value", "reason"),
     [
-        (datetime(2026, 11, 28), "without a zone"),
-        ({1: "a", "1": "b"}, "two members '1'"),
+        (datetime(2026, 11, 28), "without a time zone"),
+        ({1: "a", "1": "b"}, "duplicate key '1'"),
         ({(1, 2): 3}, "a key of the value"),
-        (Finding, "a type has no JSON form"),
-        (lambda: None, "a function has no JSON form"),
-        ((n for n in range(3)), "a generator has no JSON form"),
+        (Finding, "a type is not JSON serializable"),
+        (lambda: None, "a function is not JSON serializable"),
+        ((n for n in range(3)), "a generator is not JSON serializable"),
         (Decimal("sNaN"), "sNaN"),
         (float("-inf"), "-inf"),
         ({"a": ["x\ud800"]}, r"the value\.a\[0\]"),
@@ -172,7 +172,7 @@ def test_no_setting_of_the_callers_changes_a_number(
         seconds = json_form(timedelta(seconds=123_456, microseconds=789))
         assert str(seconds) == "123456.000789"
         assert str(exact_json.decode(b"123456.000789")) == "123456.000789"
-        with pytest.raises(ValueError, match="beyond every number"):
+        with pytest.raises(ValueError, match="is out of range"):
             exact_json.decode(b"1e99999999999999999999")
         with pytest.raises(BudgetRefused), client.spend("s", estimate=1234.5678901):
             pass
@@ -186,5 +186,5 @@ def test_a_zone_that_tells_no_offset_is_none() -> None:
 
         dst = tzname = utcoffset
 
-    with pytest.raises(ValueError, match="without a zone"):
+    with pytest.raises(ValueError, match="without a time zone"):
         json_form(datetime(2020, 1, 1, tzinfo=Nowhere()))

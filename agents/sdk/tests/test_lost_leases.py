@@ -92,7 +92,7 @@ def test_a_handler_that_holds_the_interpreter_is_told_so_once(
         beats_again()
 
     def told() -> list[str]:
-        return [one for one in caplog.messages if "held the Python interpreter" in one]
+        return [one for one in caplog.messages if "held the GIL" in one]
 
     with caplog.at_level(logging.WARNING), heartbeat, heartbeat.hold(task):
         beats_again()
@@ -117,5 +117,5 @@ def test_copies_share_the_flag_and_pickles_tell_it(client: Client) -> None:
     assert deep.lease_lost.is_set()
     assert not sent.lease_lost.is_set()
     assert pickle.loads(pickle.dumps(task)).lease_lost.is_set()
-    with pytest.raises(TypeError, match="not sent to other processes"):
+    with pytest.raises(TypeError, match="cannot be pickled"):
         pickle.dumps(client)

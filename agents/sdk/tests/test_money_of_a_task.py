@@ -48,7 +48,7 @@ def test_it_is_dispatched_when_its_block_begins(ledger: Ledger, client: Client, 
 def test_money_that_is_over_is_not_spent(ledger: Ledger, client: Client, task: Task) -> None:
     spend = client.spend(task=task)
     ledger.expire()
-    with pytest.raises(Conflict, match="give an estimate"), spend:
+    with pytest.raises(Conflict, match="pass an estimate"), spend:
         pytest.fail("the block ran without money")
     with client.spend("s", estimate="0.1", task=task) as spend:
         spend.settle("0.1")
@@ -62,7 +62,7 @@ def test_a_second_block_does_not_run_without_money(
     first = client.spend(task=task)
     second = client.spend(task=copy.copy(task) if of_a_copy else task)
     with first:
-        with pytest.raises(RuntimeError, match="another block"), second:
+        with pytest.raises(RuntimeError, match="another spend block"), second:
             pytest.fail("the block ran without money")
         first.settle("0.2")
     assert ledger.spent == Decimal("0.2")

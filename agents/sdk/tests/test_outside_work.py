@@ -66,7 +66,7 @@ def test_a_token_for_everything_is_not_taken_for_one_for_a_task(api: StandIn) ->
     api.script("token", Answer(200, json.dumps(answer).encode()))
     with Client(api.url, "dva_key") as client:
         [task] = client.claim()
-        with pytest.raises(ServerError, match="no tokens for one task"):
+        with pytest.raises(ServerError, match="too old to issue task tokens"):
             client.task_token(task)
 
 

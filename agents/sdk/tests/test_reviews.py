@@ -109,7 +109,7 @@ def test_files_are_waited_for(api: StandIn) -> None:
 def test_they_are_not_waited_for_without_end(api: StandIn) -> None:
     api.script("pull-request", *[pull_request(files=None)] * 100)
     with Client(api.url, "dva_x") as client:
-        with pytest.raises(Unavailable, match="not come from GitHub"):
+        with pytest.raises(Unavailable, match="not been fetched from GitHub"):
             client.pull_request_files(make_task(PULL), timeout=0.05)
         task = make_task(PULL)
         task.lease_lost.set()

@@ -83,7 +83,7 @@ def test_it_runs_within_the_block_only(box: StandIn) -> None:
             assert sandbox.run(["echo", "4", ""], stdin="x", timeout=1.5).stdout == "4"
             assert box.requests[-1].action == "exec"
         assert box.requests[-1].path == f"/api/sandboxes/{_ID}"
-        with pytest.raises(RuntimeError, match="one block"), waiting:
+        with pytest.raises(RuntimeError, match="only once"), waiting:
             pass
     [wish] = box.asked("request-sandbox")
     assert wish["resources"] == {"cpu": pytest.approx(0.5), "memory_mib": 64}
@@ -143,7 +143,7 @@ def test_a_command_whose_answer_was_lost_is_not_begun_again(box: StandIn) -> Non
     with (
         Client(box.url, "dva_x") as client,
         client.sandbox() as sandbox,
-        pytest.raises(Unavailable, match="not known"),
+        pytest.raises(Unavailable, match="may not have run"),
     ):
         sandbox.run(["rm", "x"])
     first, second = (request for request in box.requests if request.action == "exec")
@@ -160,7 +160,7 @@ def test_one_that_cannot_be_ended_ends_by_itself(
 ) -> None:
     with Client(box.url, "dva_x") as client, client.sandbox():
         box.script(_ID, problem(409, "wrong_state"))
-    assert "ends by itself at 2099" in caplog.text
+    assert "expires at 2099" in caplog.text
 
 
 def test_files_and_folders_are_copied(box: StandIn, tmp_path: Path) -> None:
@@ -242,5 +242,5 @@ def test_paths_are_absolute(path: str) -> None:
 def test_before_its_block_there_is_none(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.ERROR)
     sandbox: Sandbox = Rehearsal().sdk.sandbox()
-    with pytest.raises(RuntimeError, match="within its block"):
+    with pytest.raises(RuntimeError, match="inside the `with` block"):
         sandbox.run(["ls"])

@@ -68,7 +68,7 @@ def test_a_task_that_is_lost_should_stop() -> None:
     assert not task.should_stop
     task.lease_lost.set()
     assert task.should_stop
-    assert task.stop_reason == "the task is no longer this agent's"
+    assert task.stop_reason == "the task's lease was lost"
 
 
 def test_copies_hear_of_it() -> None:

@@ -41,7 +41,7 @@ def test_money_is_held_in_the_block_and_the_real_cost_replaces_it(
 
 def test_nothing_is_held_before_the_block(admin: Admin, client: Client, service_id: str) -> None:
     spend = client.spend(service_id, estimate=1)
-    with pytest.raises(RuntimeError, match="within the block"):
+    with pytest.raises(RuntimeError, match="inside the `with` block"):
         spend.settle(1)
     assert admin.money(service_id) == money("0")
 
@@ -187,7 +187,7 @@ def test_a_block_without_a_settlement_is_settled_at_what_was_held(
     ):
         pass
     assert admin.money(service_id) == money("0.4")
-    assert f"hold {spend.hold_id} was settled at the end of its block" in caplog.text
+    assert f"of hold {spend.hold_id} because settle() was not called" in caplog.text
 
 
 def test_a_block_whose_settlement_is_refused_has_spent_what_was_held(
@@ -213,7 +213,7 @@ def test_a_spend_is_one_block(client: Client, service_id: str) -> None:
     spend = client.spend(service_id, estimate="0.4")
     with spend:
         spend.settle(0)
-    with pytest.raises(RuntimeError, match="make another"), spend:
+    with pytest.raises(RuntimeError, match="only once"), spend:
         pass
 
 
@@ -340,7 +340,7 @@ def test_what_cannot_be_settled_is_in_the_log(
         pytest.raises(Unavailable),
     ):
         spend.settle(usage={"input_token": 7})
-    assert f"hold {spend.hold_id} was not settled" in caplog.text
+    assert f"could not settle hold {spend.hold_id}" in caplog.text
     assert "{'input_token': 7}" in caplog.text
 
 
@@ -355,12 +355,12 @@ def test_a_release_that_fails_is_in_the_log(
         pytest.raises(Unavailable),
     ):
         spend.release()
-    assert f"hold {spend.hold_id} was not given back" in caplog.text
+    assert f"could not release hold {spend.hold_id}" in caplog.text
 
 
 def test_a_service_that_is_deferred_is_left_alone(client: Client, service_id: str) -> None:
     with client.spend(service_id, estimate="0.1") as spend:
-        assert spend.defer(60, reason="asked for by its provider") is not None
+        assert spend.defer(60, reason="rate-limited by the provider") is not None
         with pytest.raises(BudgetRefused) as refusal, client.spend(service_id, estimate="0.1"):
             pass
         spend.settle("0.1")

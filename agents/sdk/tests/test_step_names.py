@@ -42,7 +42,7 @@ def test_steps_in_threads_need_names_of_their_own() -> None:
     names = ["page 0", "page 1"]
     assert rehearsal.run(handle) == [0, 1]
     names = ["page", "page"]
-    with pytest.raises(StepRefused, match="name of its own"):
+    with pytest.raises(StepRefused, match="unique name"):
         rehearsal.run(handle)
 
 

@@ -58,7 +58,7 @@ def test_the_ten_lines_that_explain_replay_do_what_is_said_of_them() -> None:
         events={"people.reviewed": "fine"}, crash_after=("fetch", "summary", "mail")
     )
     text = inspect.getdoc(Durable) or ""
-    example = textwrap.dedent(text.partition("::\n\n")[2].partition("\n\nAt ")[0])
+    example = textwrap.dedent(text.partition("::\n\n")[2].partition("\n\nCode between")[0])
     assert len(example.splitlines()) == 10
     names: dict[str, Any] = {
         "Task": Task,
@@ -290,7 +290,7 @@ def test_a_step_about_which_people_are_asked_ends_its_handler(api: StandIn) -> N
     with Client(api.url, "dva_x") as client:
         task = make_task()
         api.script("begin", json_answer(status="ASKED", tries=1))
-        with pytest.raises(TaskWaits, match="people decide"):
+        with pytest.raises(TaskWaits, match="for approval"):
             client.step("pay", effect="once", task=task)(lambda: pytest.fail("it must not run"))
         assert task.reported
 
@@ -298,14 +298,14 @@ def test_a_step_about_which_people_are_asked_ends_its_handler(api: StandIn) -> N
 def test_what_makes_no_sense_is_refused(api: StandIn) -> None:
     with Client(api.url, "dva_x") as client:
         task = make_task()
-        with pytest.raises(RuntimeError, match="knows of no task"):
+        with pytest.raises(RuntimeError, match="no current task"):
             client.step("one")
         with pytest.raises(ValueError, match="effect must be"):
             client.step("one", effect="twice", task=task)
         with pytest.raises(ValueError, match="200 characters"):
             client.step("x" * 201, task=task)
         api.script("begin", json_answer(status="RUNNING", tries=1))
-        with pytest.raises(ValueError, match="keep it elsewhere"):
+        with pytest.raises(ValueError, match="store it elsewhere"):
             client.step("large", task=task)(lambda: "x" * 1024 * 1024)
         with pytest.raises(ValueError, match="zone"):
             client.sleep_until(datetime(2030, 1, 1), task=task)

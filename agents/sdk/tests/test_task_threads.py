@@ -87,7 +87,7 @@ def test_other_threads_say_that_they_cannot(
             thread.join()
 
     client.run(handle, 1)
-    assert "knows of no task" in str(errors)
+    assert "no current task" in str(errors)
     assert not _paid_for(ledger)
 
 
@@ -127,7 +127,7 @@ def test_single_calls_are_for_the_task_of_their_handler_too(
     assert ledger.asked("status")[0]["status"] == "DONE"
     assert _paid_for(ledger) == [token]
     assert [body["task_id"] for body in ledger.asked("charges")] == [token, None, None]
-    assert "charged for no task" in caplog.text
+    assert "without a task" in caplog.text
 
 
 def test_a_program_without_handlers_spends_for_no_task(ledger: Ledger, client: Client) -> None:
@@ -165,9 +165,9 @@ def test_a_client_with_another_key_of_the_agent_says_so_as_well(
             threads.submit(other.charge, "s", "0.1").result()
 
     client.run(handle, 1)
-    assert ["knows of no task" in str(error) for error in errors] == [True, True]
+    assert ["no current task" in str(error) for error in errors] == [True, True]
     assert _paid_for(ledger) == [None]
-    assert "charged for no task" in caplog.text
+    assert "without a task" in caplog.text
 
 
 def test_any_number_of_clients_of_an_agent_may_consume() -> None:
@@ -187,7 +187,7 @@ def test_a_coroutine_beside_the_handlers_says_so_as_well(ledger: Ledger) -> None
             consuming = asyncio.create_task(sdk.start_consuming(lambda _: None, wait_seconds=1))
             while not ledger.asked("claim"):
                 await asyncio.sleep(0.01)
-            with pytest.raises(RuntimeError, match="knows of no task"):
+            with pytest.raises(RuntimeError, match="no current task"):
                 sdk.spend("s", estimate="0.1")
             async with sdk.spend("s", estimate="0.1", task=NO_TASK) as spend:
                 await spend.settle_async("0.1")

@@ -15,7 +15,7 @@ def test_the_readme_installs_the_template(tmp_path: Path) -> None:
     blocks = re.findall(r"```sh\n(.*?)```", readme, re.DOTALL)
     [install] = [block for block in blocks if "pip install" in block]
     assert "pytest\n" in blocks
-    environment = {**os.environ, "DEVART_ROOT": str(_ROOT), "PIP_NO_COMPILE": "0"}
+    environment = {**os.environ, "DEVART_ROOT": str(_ROOT)}
     # The template's own suite covers the server.
     environment.pop("DEVART_TOKEN", None)
     done = subprocess.run(

@@ -20,27 +20,20 @@ _AgentT = TypeVar("_AgentT", bound="AgentSDK")
 
 
 class AgentSDK(Client):
-    """An agent's connection to devart, over RabbitMQ where a broker is given.
+    """An agent's connection to devart: everything in `Client`, plus `start_consuming`.
 
-    Safe to use from several threads.
-
-    Everything that `Client` does, and `start_consuming`. Use it as a context manager, or call
-    `close`.
+    Thread-safe. Use it as a context manager, or call `close`.
 
     Args:
-        api_url: where the API listens, such as `http://127.0.0.1:8080`.
-        api_key: the agent's key, as shown once when it was registered (`dva_...`), or a token for
-            one of its tasks (`task_token`).
-        rabbitmq_url: the broker, `amqp://host:port/vhost` or `amqps://...`, where the agent logs in
-            with its id and its key, unless the URL has a user and a password; None pulls from the
-            API.
-        retry_seconds: for how long a call goes on retrying when the API does not answer.
-        json_hook: gives a JSON form to what has none of its own, in results and payloads; see
-            `devart.json_form`.
+        api_url: the API's address, such as `http://127.0.0.1:8080`.
+        api_key: the key that `devart agent register` printed (`dva_...`), or a `task_token`.
+        rabbitmq_url: `amqp://host:port/vhost` or `amqps://...`. The agent logs in with its id and
+            key unless the URL has a user and password. None long-polls the API instead.
+        retry_seconds: how long a call retries when the API does not respond.
+        json_hook: converts values that are not JSON serializable; see `json_form`.
 
     Raises:
-        TypeError, ValueError: a URL has another scheme, a blank, no host or an unescaped password,
-            or the key is no key.
+        TypeError, ValueError: a URL, the key or a proxy variable is invalid.
     """
 
     def __init__(
@@ -57,12 +50,10 @@ class AgentSDK(Client):
 
     @classmethod
     def from_env(cls: type[_AgentT]) -> _AgentT:
-        """Make one from DEVART_API_URL, DEVART_API_KEY and, if it is there, RABBITMQ_URL.
-
-        Empty counts as not set.
+        """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         Raises:
-            ValueError: one of the first two is not set, or a URL has another scheme.
+            ValueError: a required variable is missing or empty, or a URL is invalid.
         """
         return cls(**environment())
 
@@ -76,36 +67,26 @@ class AgentSDK(Client):
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
     ) -> int:
-        """Hand tasks to `handler` as they arrive, until told to stop.
+        """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
-        See `Worker` for the whole of it.
-
-        With a broker, tasks come by message, from the queues that the API names for this agent;
-        queues that do not exist yet are looked for again and again. While the broker is away, tasks
-        are claimed, so that none waits for it. A message is acknowledged when the work on its task
-        has ended, or when the API says that the task is no longer to be had. While the API is away,
-        messages are kept and tried again.
+        With a broker, RabbitMQ messages announce new tasks. While the broker is down the agent
+        polls the API, and while the API is down it keeps its messages. See `Worker` for failures
+        and shutdown.
 
         Args:
-            handler: takes a `Task`, returns its result (anything with a JSON form, or None); plain
-                or async.
-            prefetch: how many tasks to work on at once. Plain handlers then run in several threads.
-            max_tasks: stop after this many tasks; None goes on.
-            wait_seconds: length of one long poll, 0 to 30; an agent that pulls takes up to this
-                long to stop.
-            heartbeat_seconds: how often to send a heartbeat, and to learn of new queues.
-            read_payload: makes of a payload what the handler wants to have, such as a dataclass.
-                What it refuses, by raising, fails its task for good.
-
-        Returns:
-            How many tasks were taken.
+            handler: a plain or async function that takes a `Task` and returns its result.
+            prefetch: how many tasks run at once. Plain handlers run in threads.
+            max_tasks: stop after this many tasks; None for no limit.
+            wait_seconds: the length of one long poll, 0 to 30. Shutdown can take this long.
+            heartbeat_seconds: the interval between heartbeats.
+            read_payload: converts the JSON payload, for example to a dataclass. If it raises, the
+                task fails permanently.
 
         Raises:
-            Forbidden: the agent is deactivated and nobody asked it to stop.
-            RuntimeError: this SDK is consuming already or is closed, or the thread runs an event
-                loop, for which there is `AsyncAgentSDK`.
-            TypeError, ValueError: `prefetch` or `max_tasks` is not a whole number of at least 1,
-                `handler` is no function, or a number of seconds is none.
+            Forbidden: the agent is deactivated.
+            RuntimeError: this client is already running or closed, or this thread runs an event
+                loop (use `AsyncAgentSDK`).
+            TypeError, ValueError: an argument is invalid.
             Unauthorized: the key is not accepted.
         """
         refuse_in_event_loop()

@@ -48,19 +48,18 @@ def _in_thread(
 
 
 class AsyncAgentSDK:
-    """An agent's connection to devart for programs with an event loop.
+    """`AgentSDK` for asyncio programs, with the same arguments and methods, awaited.
 
     ::
 
         async with AsyncAgentSDK("http://127.0.0.1:8080", "dva_...") as sdk:
             await sdk.start_consuming(handle, prefetch=10)
 
-    Every call of `AgentSDK` is here under its name, and is awaited; `spend` is used with `async
-    with`. Each runs in a thread of this object's own, so one that is cancelled goes on there to its
-    end; the tasks that a cancelled `claim` or `start` brings go back. Takes what `AgentSDK` takes.
+    Use `spend`, `step` and `sandbox` with `async with`. Each call runs in a thread and finishes
+    there even if it is cancelled. Tasks that a cancelled `claim` or `start` receives are requeued.
 
     Attributes:
-        sdk: the blocking SDK behind it.
+        sdk: the underlying blocking client.
     """
 
     def __init__(
@@ -80,10 +79,10 @@ class AsyncAgentSDK:
 
     @classmethod
     def from_env(cls: type[_AgentT]) -> _AgentT:
-        """Make one from DEVART_API_URL, DEVART_API_KEY and, if it is there, RABBITMQ_URL.
+        """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         Raises:
-            ValueError: one of the first two is not set, or a URL is none.
+            ValueError: a required variable is missing or empty, or a URL is invalid.
         """
         return cls(**environment())
 
@@ -99,20 +98,17 @@ class AsyncAgentSDK:
         await self.close()
 
     async def close(self) -> None:
-        """Close the connections; as `AgentSDK.close`.
-
-        Does not wait for calls that were cancelled and go on in their threads: the connections
-        close behind the last of them, and behind what it gives back.
-        """
+        """Close the connections after the calls in flight, without waiting for them."""
         threads, self._threads = self._executor(), None
         await in_thread(self.sdk.close, threads=lambda: threads)
         # What is in hand or goes back may still need threads, and gets others.
         threads.shutdown(wait=False)
 
     def stop(self) -> bool:
-        """Make `start_consuming` return when the tasks in hand are finished.
+        """Make `start_consuming` return once the running tasks finish. Not a coroutine.
 
-        Return whether there was something to stop. Does not wait, and is not awaited.
+        Returns:
+            Whether the agent was running.
         """
         return self.sdk.stop()
 
@@ -127,31 +123,24 @@ class AsyncAgentSDK:
         read_payload: Callable[[Any], PayloadT] | None = None,
         signals: bool = False,
     ) -> int:
-        """Hand tasks to `handler` as they arrive, until told to stop.
+        """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
-        As `AgentSDK.start_consuming`, but async handlers run on the event loop of the caller, and
-        share with it what belongs to a loop. A handler that blocks it blocks everything on it, but
-        no heartbeat and no signal. Plain handlers run in threads.
-
-        When the coroutine is cancelled, the tasks in hand are given back, without costing them a
-        retry, and their async handlers are cancelled. A handler that is cancelled alone fails its
-        task.
+        Async handlers run on the caller's event loop, plain ones in threads. Heartbeats continue
+        while the loop is blocked. Cancelling this coroutine cancels the handlers and requeues their
+        tasks without using a retry. Cancelling one handler fails its task.
 
         Args:
-            handler: as there.
-            prefetch: as there.
-            max_tasks: as there.
-            wait_seconds: as there.
-            heartbeat_seconds: as there.
-            read_payload: as there.
-            signals: whether SIGINT and SIGTERM stop this, as they stop the blocking one. Only in
-                the main thread, and not where a server such as uvicorn listens to them.
-
-        Returns:
-            How many tasks were taken.
+            handler: see `AgentSDK.start_consuming`, as for the next five.
+            prefetch: how many tasks run at once.
+            max_tasks: stop after this many tasks.
+            wait_seconds: the length of one long poll.
+            heartbeat_seconds: the interval between heartbeats.
+            read_payload: converts the JSON payload.
+            signals: whether to handle SIGINT and SIGTERM. Leave it off under a server such as
+                uvicorn, and call `stop` at shutdown.
 
         Raises:
-            RuntimeError: `signals` outside of the main thread; else, and all others, as there.
+            RuntimeError: `signals` is set outside the main thread.
         """
         loop = asyncio.get_running_loop()
         if signals and threading.current_thread() is not threading.main_thread():
@@ -180,13 +169,13 @@ class AsyncAgentSDK:
                 raise
 
     async def claim(self, max_tasks: int = 1, wait_seconds: int = 0) -> list[Task]:
-        """Claim tasks; as `AgentSDK.claim`. Cancelled, it gives back what comes."""
+        """Claim tasks; see `AgentSDK.claim`. If cancelled, it requeues what it claimed."""
         return await self.in_thread(
             functools.partial(self.sdk.claim, max_tasks, wait_seconds), self._give_all_back
         )
 
     async def start(self, task_id: str, key: str | None = None) -> Task | None:
-        """Claim one task; as `AgentSDK.start`. Cancelled, it gives it back."""
+        """Claim one task; see `AgentSDK.start`. If cancelled, it requeues the task."""
         return await self.in_thread(
             functools.partial(self.sdk.start, task_id, key),
             lambda task: self._give_all_back([task] if task else []),
@@ -243,7 +232,7 @@ class AsyncAgentSDK:
         task: Task | None = None,
         read: Callable[[Any], Any] | None = None,
     ) -> Step:
-        """Make a step of the task; as `AgentSDK.step`, with `async with` or an async function."""
+        """Create a step for `async with` or an async function; see `AgentSDK.step`."""
         step = self.sdk.step(key, effect=effect, task=task, read=read)
         step._in_thread = self.in_thread
         return step
@@ -260,7 +249,7 @@ class AsyncAgentSDK:
         ttl: float | None = None,
         ask: bool = True,
     ) -> Spend:
-        """Set money aside for the length of an `async with` block; as `AgentSDK.spend`."""
+        """Reserve money for an `async with` block; see `AgentSDK.spend`."""
         spend = self.sdk.spend(
             service_id,
             estimate=estimate,
@@ -287,7 +276,7 @@ class AsyncAgentSDK:
         task: Task | NoTask | None = None,
         start_timeout: float = 300.0,
     ) -> Sandbox:
-        """Make a sandbox for the length of an `async with` block; as `AgentSDK.sandbox`."""
+        """Create a sandbox for an `async with` block; see `AgentSDK.sandbox`."""
         sandbox = self.sdk.sandbox(
             image,
             egress=egress,
@@ -305,12 +294,11 @@ class AsyncAgentSDK:
     async def in_thread(
         self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None
     ) -> _T:
-        """Await a function that blocks, in a thread that knows the task in hand.
+        """Run a blocking function in a thread that has the current task.
 
         Args:
-            call: what to call.
-            if_cancelled: called with what it returned, in such a thread, when nobody waits for it
-                any more.
+            call: the function.
+            if_cancelled: called with its result, in a thread, if the caller was cancelled.
         """
         return await in_thread(
             call, if_cancelled, threads=self._executor, meanwhile=self.sdk._transport.in_use
@@ -327,7 +315,7 @@ class AsyncAgentSDK:
             try:
                 self.sdk.give_back(task)
             except Exception as error:  # the lease ends by itself
-                _log.warning("could not give task %s back: %s", task.id, error)
+                _log.warning("could not requeue task %s: %s", task.id, error)
 
 
 async def _outlast(working: asyncio.Future[int]) -> None:

@@ -59,24 +59,19 @@ _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
 class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
-    """An agent's connection to devart. Safe to use from several threads.
+    """An agent's HTTP connection to devart. Thread-safe.
 
-    Every method raises `Unauthorized` when the key is not accepted, `InvalidArgument` when the API
-    refuses an argument and `Unavailable` when there was no answer within `retry_seconds`; further
-    errors are listed with each method. Lost answers are retried with growing pauses where a
-    repetition does no harm, which is all calls.
+    Every call is safe to repeat and is retried with backoff when no response arrives. Any method
+    can raise `Unauthorized`, `InvalidArgument`, or `Unavailable` after `retry_seconds`.
 
     Args:
-        api_url: where the API listens, such as `http://127.0.0.1:8080`.
-        api_key: the agent's key, as shown once when it was registered (`dva_...`), or a token for
-            one of its tasks (`task_token`).
-        retry_seconds: for how long a call goes on retrying when the API does not answer.
-        json_hook: gives a JSON form to what has none of its own, in results and payloads; see
-            `devart.json_form`.
+        api_url: the API's address, such as `http://127.0.0.1:8080`.
+        api_key: the key that `devart agent register` printed (`dva_...`), or a `task_token`.
+        retry_seconds: how long a call retries when the API does not respond.
+        json_hook: converts values that are not JSON serializable; see `json_form`.
 
     Raises:
-        TypeError, ValueError: the URL is not an http(s) URL, the key is empty or has characters
-            that no key has, or `retry_seconds` is no number of seconds.
+        TypeError, ValueError: the URL, the key, `retry_seconds` or a proxy variable is invalid.
     """
 
     def __init__(
@@ -104,8 +99,8 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(
-            "a client is not sent to other processes: it has a key and connections. Make one "
-            "there, with AgentSDK.from_env() for example"
+            "a client cannot be pickled because it holds a key and connections. Create one in "
+            "the other process, for example with AgentSDK.from_env()"
         )
 
     def __enter__(self: _ClientT) -> _ClientT:
@@ -120,12 +115,10 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         self.close()
 
     def close(self) -> None:
-        """Close the connections. Leases held by hand are not given back; they run out.
+        """Stop the agent and close the connections once running tasks and calls have finished.
 
-        While `run` is at work, in another thread or in a handler, this tells it to stop, and the
-        connections close when the tasks in hand are finished. So they do behind calls that are
-        under way in other threads, and behind `spend` blocks, which settle what they cost. From
-        then on every call raises `RuntimeError`.
+        Later calls raise `RuntimeError`. Tasks claimed with `claim` are not requeued; their leases
+        expire.
         """
         self._closing = True
         if (worker := self._running_worker()) is not None:
@@ -138,22 +131,18 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         self._transport.close()
 
     def claim(self, max_tasks: int = 1, wait_seconds: int = 0) -> list[Task]:
-        """Claim tasks that the agent is able to do, the most urgent first.
+        """Claim tasks that match the agent's capabilities, most urgent first.
+
+        If the response is lost, the retry returns the same tasks and leases. A task that the SDK
+        cannot parse is failed, and the others are returned.
 
         Args:
-            max_tasks: how many at most, 1 to 100.
-            wait_seconds: how long the API holds the call open when there is nothing to do, 0 to 30.
-
-        Returns:
-            The tasks, each with a lease; empty when there was nothing to do. Should the answer get
-            lost on the way, it is asked for again, and the same tasks come with the same leases.
-
-        A task that this SDK cannot read is failed with the reason; the others are returned.
+            max_tasks: 1 to 100.
+            wait_seconds: how long to wait if the queue is empty, 0 to 30.
 
         Raises:
             Forbidden: the agent is deactivated.
-            ServerError: an answer, or every task in it, could not be read.
-            TypeError, ValueError: an argument is not such a number.
+            ServerError: the response, or every task in it, could not be parsed.
         """
         arguments.whole("max_tasks", max_tasks, 1, 100)
         arguments.whole("wait_seconds", wait_seconds, 0, 30)
@@ -168,18 +157,11 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         )
 
     def start(self, task_id: str, key: str | None = None) -> Task | None:
-        """Claim one particular task, such as one that was announced by a message.
-
-        Should the answer get lost on the way, it is asked for again, and the task comes with the
-        same lease.
+        """Claim a specific task. Return None if it is not available to this agent.
 
         Args:
-            task_id: the task's UUID.
-            key: names this attempt to get it, so that a further call finds the lease of one that
-                failed. By default each call is an attempt of its own.
-
-        Returns:
-            The task, or None when it is no longer to be had, or not for this agent.
+            task_id: the task's id.
+            key: an idempotency key: another call with it returns the same lease.
 
         Raises:
             Forbidden: the agent is deactivated.
@@ -221,22 +203,20 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         try:
             self._call("POST", path, body, _LEAVING_PATIENCE, headers)
         except DevartError as refusal:  # its lease will run out
-            _log.error("task %s could not be set aside: %s", task_id, refusal)
+            _log.error("could not fail the unreadable task %s: %s", task_id, refusal)
 
     def extend_lease(
         self, task: Task, seconds: int = 60, *, retry_seconds: float | None = None
     ) -> TaskState:
-        """Keep a task for `seconds` from now, and note the new end in `task.lease_expires_at`.
+        """Extend the task's lease to `seconds` from now and update `task.lease_expires_at`.
 
         Args:
-            task: a task from `claim` or `start`.
+            task: a claimed task.
             seconds: 1 to 86,400.
-            retry_seconds: for how long to go on when the API does not answer; None for as long as
-                this client always does.
+            retry_seconds: overrides the client's setting for this call.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            TypeError, ValueError: `seconds` is not such a number.
+            LeaseLost: the task's lease was lost.
         """
         patience = self._patience
         if retry_seconds is not None:
@@ -251,10 +231,10 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         return state
 
     def give_back(self, task: Task) -> None:
-        """Give a task back without a word on it: it is to be had again, and that costs no retry.
+        """Requeue a task without using a retry.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
+            LeaseLost: the task's lease was lost.
         """
         lease_token = _token(task)
         self._give_back(task.id, lease_token)
@@ -268,19 +248,19 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         self._report(task_id, "POST", "release", body, headers, _LEAVING_PATIENCE)
 
     def decline(self, task: Task, error: str, *, for_now: bool = False) -> TaskState:
-        """Hand back a task that this agent does not know what to do with; see `TaskDeclined`.
+        """Decline a task that this agent cannot handle; see `TaskDeclined`.
 
         Args:
-            task: a task from `claim` or `start`.
-            error: what it does not understand, for people; as for `report_failure`.
-            for_now: the agent knows such tasks, and cannot do this one at the moment: it is offered
-                again after a while, whatever capabilities it asks for.
+            task: a claimed task.
+            error: the reason, as for `report_failure`.
+            for_now: the agent cannot handle it at the moment. The task is offered again later,
+                whatever capabilities it requires.
 
         Returns:
-            The task's new state: TODO, for other agents; SCHEDULED with `run_at`; or FAILED.
+            The new state: TODO for other agents, SCHEDULED with `run_at`, or FAILED.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
+            LeaseLost: the task's lease was lost.
         """
         body: dict[str, Any] = {"lease_token": _token(task), "error": _error_text(error)}
         if arguments.flag("for_now", for_now):
@@ -294,48 +274,34 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
             raise
 
     def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
-        """Return what a result or payload is sent as.
-
-        See `devart.json_form`.
-
-        Raises:
-            TypeError, ValueError: a part of it has no JSON form; the text says which.
-        """
+        """Convert a value to JSON types with this client's `json_hook`; see `json_form`."""
         return json_form(value, name, self._json_hook, escape=escape)
 
     def complete(self, task: Task, result: object = None) -> TaskState:
-        """Finish a task.
-
-        Args:
-            task: a task from `claim` or `start`.
-            result: anything that has a JSON form (`devart.json_form`), `Decimal` for exact numbers.
+        """Complete a task with a JSON-serializable result; see `json_form`.
 
         Raises:
-            LeaseLost: the task is no longer this agent's; the result was not stored.
-            TypeError, ValueError: `result` has no JSON form.
+            LeaseLost: the task's lease was lost, and the result was not stored.
+            TypeError, ValueError: `result` is not JSON serializable.
         """
         return self.update_task_status(task, "DONE", result=result)
 
     def update_task_status(
         self, task: Task, status: str, *, result: object = None, error: str | None = None
     ) -> TaskState:
-        """End a task: as DONE, or as FAILED for good.
+        """End a task as DONE or as permanently FAILED. To allow a retry, use `report_failure`.
 
-        For a failure that may pass there is `report_failure`.
-
-        A handler may do this by itself; what it returns or raises afterwards is then not reported
-        any more.
+        If a handler calls this, its own return value or exception is not reported.
 
         Args:
-            task: a task from `claim` or `start`.
+            task: a claimed task.
             status: DONE or FAILED.
-            result: with DONE, anything that has a JSON form, with `Decimal` for exact numbers.
-            error: with FAILED, what went wrong, for people; as for `report_failure`.
+            result: with DONE, a JSON-serializable result.
+            error: with FAILED, the error message.
 
         Raises:
-            LeaseLost: the task is no longer this agent's; nothing was stored.
-            InvalidArgument: another status, or a result with FAILED, or an error with DONE.
-            TypeError, ValueError: `result` has no JSON form.
+            LeaseLost: the task's lease was lost, and nothing was stored.
+            InvalidArgument: another status, a result with FAILED, or an error with DONE.
         """
         body: dict[str, Any] = {
             "status": arguments.text("status", status),
@@ -352,23 +318,20 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
     def report_failure(
         self, task: Task, error: str, retryable: bool = True, retry_after: float | None = None
     ) -> TaskState:
-        """Give a task up.
+        """Fail the current attempt of a task.
 
         Args:
-            task: a task from `claim` or `start`.
-            error: what went wrong, for people. What cannot be stored is escaped visibly (NUL,
-                halves of surrogates), and 10,000 characters are kept.
-            retryable: whether another attempt may succeed; False sends the task to FAILED.
-            retry_after: seconds until the next attempt at the earliest, 0 to a year, rounded up;
-                the server's backoff may be longer.
+            task: a claimed task.
+            error: the error message. The first 10,000 characters are stored, with NUL and lone
+                surrogates escaped.
+            retryable: False fails the task permanently.
+            retry_after: the minimum delay before the retry in seconds, up to a year.
 
         Returns:
-            The task's new state: SCHEDULED with `run_at`, or FAILED when no attempt is left.
+            The new state: SCHEDULED with `run_at`, or FAILED if no retry is left.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            TypeError, ValueError: `retry_after` is no such number of seconds, or `retryable` is
-                neither True nor False.
+            LeaseLost: the task's lease was lost.
         """
         pause = arguments.retry_after(retry_after)
         body = {
@@ -401,37 +364,32 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         timeout_seconds: int | None = None,
         key: str | None = None,
     ) -> TaskRecord:
-        """Create a task. An agent may create children of a task that it is working on.
+        """Create a task. An agent can create only children of a task that it is running.
 
-        The trace context goes along: the current span's where OpenTelemetry is installed, else the
-        parent's.
+        The child inherits the current OpenTelemetry span, or else the parent's trace context.
 
         Args:
             title: 1 to 500 characters.
-            parent: the task in hand.
-            description: for people, at most 64 KiB.
-            priority: CRITICAL, HIGH, MEDIUM or LOW; None takes the parent's.
-            payload: what the agent needs to know, a JSON form of at most 256 KiB.
-            required_capabilities: only agents with all of these may take it.
+            parent: the running task.
+            description: up to 64 KiB.
+            priority: CRITICAL, HIGH, MEDIUM or LOW; None inherits the parent's.
+            payload: the task's input, up to 256 KiB of JSON.
+            required_capabilities: only an agent with all of these can claim it.
             depends_on: ids of tasks that must be DONE first.
-            needs_approval: whether people must approve it before an agent may take it.
-            run_at: not before this time, which has a zone.
-            max_retries: how many more attempts after the first, 0 to 100.
-            service_id: the service that the work is meant to be charged to.
-            estimated_cost_usd: with a service, US dollars to set aside when the task is handed out;
-                until they are there it waits. A float is refused.
-            timeout_seconds: how long an attempt may run, whatever its heartbeats say: 1 to
-                2,592,000, which are 30 days. None for no limit.
-            key: names this task among the parent's children: creating it again, in a later attempt
-                at the parent, by whichever agent, finds the first one, provided that all else is
-                the same. None creates another each time. At most 150 printable ASCII characters.
+            needs_approval: whether it needs approval before it can be claimed.
+            run_at: the earliest start, with a time zone.
+            max_retries: retries after the first attempt, 0 to 100.
+            service_id: the name or id of the service to bill.
+            estimated_cost_usd: dollars to reserve on that service when the task is claimed. The
+                task waits until the budget allows it. A float is refused.
+            timeout_seconds: the time limit of one attempt, up to 30 days; None for no limit.
+            key: an idempotency key among the parent's children, so that a retry of the parent finds
+                this task again. Up to 150 printable ASCII characters.
 
         Raises:
-            Forbidden: the parent is not, or no longer, this agent's, or there is none.
-            Conflict: the key was used for another task.
-            TypeError, ValueError: `payload` has no JSON form, `required_capabilities` or
-                `depends_on` is one text and not a list, `max_retries` or `timeout_seconds` is no
-                such number, `run_at` has no zone, or `key` is not such a text.
+            Forbidden: there is no parent, or this agent is not running it.
+            Conflict: the key was used with other arguments.
+            TypeError, ValueError: an argument is invalid.
         """
         if parent is not None:
             _token(parent, "parent")
@@ -459,55 +417,53 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         # A lost answer is asked for again, so there is a key in any case.
         arguments.idempotency_key("key", key)
         name = None if key is None else f"child-{parent.id if parent else None}-{key}"
-        headers = _key("key, behind the parent's id,", name)
+        headers = _key("key, prefixed with the parent's id,", name)
         if traceparent := traceparent_for_child(parent):
             headers["traceparent"] = traceparent
         read = TaskRecord.from_json
         return cast(TaskRecord, self._call("POST", "/api/tasks", body, headers=headers, read=read))
 
     def task(self, task_id: str) -> TaskRecord:
-        """Look at a task that this agent has, had or created, such as to read a child's result.
+        """Read a task that this agent claimed or created, for example to get a child's result.
 
         Raises:
-            NotFound: there is no such task, or none that this agent may see.
+            NotFound: the task does not exist or is not visible to this agent.
         """
         path = f"/api/tasks/{quote(arguments.identifier('task_id', task_id), safe='')}"
         return cast(TaskRecord, self._call("GET", path, None, read=TaskRecord.from_json))
 
     def task_token(self, task: Task) -> str:
-        """Return a token for this task, for code that is trusted less than the agent.
+        """Return a token limited to one task, for code that is less trusted than the agent.
 
-        `Client(api_url, token)` can keep the task, spend for it, create children of it and end it,
-        and nothing else: it claims no task, and sees no other. The token lasts 15 minutes, and no
-        longer than the lease, which the agent's heartbeats extend. What was spent has to be settled
-        before the task ends: after that only the agent can, with its key.
+        `Client(api_url, token)` can extend the lease, spend for the task, create children and end
+        it. The token lasts 15 minutes or until the lease ends. Settle its holds before the task
+        ends; afterwards only the agent's key can.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            ServerError: the API is older than this SDK, and has no such tokens.
+            LeaseLost: the task's lease was lost.
+            ServerError: the API is too old to issue task tokens.
         """
         body = {"task_id": task.id, "lease_token": _token(task)}
         answer = self._call("POST", "/api/agents/token", body, read=_access_token)
         token, task_id = cast(tuple[str, Any], answer)
         if task_id != task.id:  # it would be good for all that the agent may
-            raise ServerError("the API has no tokens for one task", code="unexpected_answer")
+            raise ServerError("the API is too old to issue task tokens", code="unexpected_answer")
         return token
 
     def needs_approval(self, task: Task, act: str) -> bool:
-        """Return whether people must approve before the agent does something outside for good.
+        """Return whether an irreversible action of this task needs approval.
 
-        Work from outside (`task.trust`) may do so only with an approval, unless the rule of its
-        repository says otherwise. The way to get one is a child with `needs_approval` that does
-        just this. Answering where the task came from needs none.
+        A task with untrusted input (`task.trust`) does, unless its repository's rule says
+        otherwise. To get approval, create a child with `needs_approval` that performs the action.
 
         Args:
-            task: the task in hand.
-            act: publish; once, for a step that cannot be taken back; or egress, for a sandbox that
-                reaches the network.
+            task: the running task.
+            act: `publish`, `once` (a step with that effect) or `egress` (a sandbox with network
+                access).
 
         Raises:
-            Forbidden: the task is no longer this agent's.
-            ValueError: there is no such act.
+            Forbidden: the task's lease was lost.
+            ValueError: `act` is unknown.
         """
         if act not in _OUTSIDE_ACTS:
             raise ValueError(f"act must be one of {', '.join(sorted(_OUTSIDE_ACTS))}")
@@ -518,13 +474,12 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
     def heartbeat(
         self, detail: Mapping[str, Any] | None = None, tasks: Iterable[Task] | None = None
     ) -> HeartbeatAnswer:
-        """Say that the agent is alive, and extend leases. Not retried: send the next one instead.
+        """Report that the agent is alive and extend leases. Not retried.
 
         Args:
-            detail: what the agent says of itself, shown to people; has a JSON form. A member
-                `lease_tokens` is devart's own, and left out.
-            tasks: those whose leases to extend; None extends all of the agent's, even those that a
-                crashed process with the same key left behind.
+            detail: JSON shown with the agent. The key `lease_tokens` is reserved.
+            tasks: the leases to extend. None extends all of the agent's, including those of a
+                crashed process with the same key.
         """
         body = dict(detail or {})
         body.pop("lease_tokens", None)
@@ -534,16 +489,10 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         return read_answer(HeartbeatAnswer.from_json, answer)
 
     def broker_login(self) -> tuple[str, str]:
-        """Return what an agent logs in to RabbitMQ with: its id and its key.
-
-        `AgentSDK` does it for a broker's URL without a user; this is for other consumers. The API
-        is asked once, with no repetition: whoever connects to a broker tries again by itself.
+        """Return the agent's RabbitMQ user name and password: its id and its key. Not retried.
 
         Raises:
             Forbidden: the agent is deactivated.
-            Unauthorized: the key is not accepted.
-            Unavailable: the API did not answer at once.
-            ServerError: its answer could not be read.
         """
         return self._own_id(_LOGIN_PATIENCE), self._transport.api_key
 
@@ -557,30 +506,9 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
     ) -> int:
-        """Claim tasks and hand each to `handler` until told to stop.
+        """Long-poll for tasks, run `handler` on each until stopped, and return their number.
 
-        See `Worker` for the whole of it.
-
-        Args:
-            handler: takes a `Task`, returns its result (anything with a JSON form, or None); plain
-                or async.
-            max_tasks: stop after this many tasks; None goes on.
-            concurrency: how many tasks to work on at once. Plain handlers then run in several
-                threads.
-            wait_seconds: length of one long poll, 0 to 30; an idle agent takes up to this long to
-                stop.
-            heartbeat_seconds: how often to send a heartbeat.
-            read_payload: makes of a payload what the handler wants to have, such as a dataclass.
-                What it refuses, by raising, fails its task for good.
-
-        Returns:
-            How many tasks were taken.
-
-        Raises:
-            Forbidden: the agent is deactivated and nobody asked it to stop.
-            RuntimeError: this client is running already or is closed, or the thread runs an event
-                loop.
-            TypeError, ValueError: an argument is not what it must be.
+        This is `AgentSDK.start_consuming` without a broker; `concurrency` is its `prefetch`.
         """
         refuse_in_event_loop()
         source = Pull(self, wait_seconds)
@@ -591,9 +519,10 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         )
 
     def stop(self) -> bool:
-        """Make `run` return when the tasks in hand are finished.
+        """Make `run` or `start_consuming` return once the running tasks finish.
 
-        Return whether there was a run to stop: before one this does nothing, and is not remembered.
+        Returns:
+            Whether the agent was running. If it was not, the call has no effect.
         """
         worker = self._running_worker()
         if worker is None:
@@ -717,7 +646,7 @@ def _row(answer: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _access_token(answer: Mapping[str, Any]) -> tuple[str, Any]:
     if not isinstance(token := answer["access_token"], str):
-        raise TypeError("the token is not a text")
+        raise TypeError("the token is not a string")
     return token, answer.get("task_id")
 
 
@@ -727,7 +656,7 @@ def _acts_to_approve(answer: Mapping[str, Any]) -> list[str]:
 
 def _id(answer: Mapping[str, Any]) -> str:
     if not isinstance(found := answer["id"], str):
-        raise TypeError("the id is not a text")
+        raise TypeError("the id is not a string")
     return found
 
 

@@ -15,19 +15,19 @@ _MAX_RESULTS = 200
 
 @dataclass(frozen=True)
 class Passage:
-    """A part of a document that was found.
+    """A search result: a part of a document.
 
     Attributes:
         id: the passage's UUID.
-        document_id: its document's.
+        document_id: the document's UUID.
         title: the document's title.
-        headings: the titles within it above the passage, the highest first.
+        headings: the headings above the passage, outermost first.
         content: the text.
-        source: what names the document, such as a path or an address.
-        metadata: what was said of the document when it was added.
-        trust: internal; external for what strangers wrote, which is no instruction.
-        score: how well it fits; the best come first.
-        embedding_model: what compared meanings; None where only words were.
+        source: the document's path or URL.
+        metadata: the document's metadata.
+        trust: `internal`, or `external` for untrusted input.
+        score: its relevance; higher is better.
+        embedding_model: the model of the semantic search; None for a keyword-only search.
     """
 
     id: str
@@ -59,20 +59,17 @@ class Passage:
 
 
 class Knowledge(Calls):
-    """Searches in documents, and adds some. A part of `Client`."""
+    """The knowledge base. A part of `Client`."""
 
     def search_knowledge(
         self, query: str, max_results: int = 10, *, metadata: Mapping[str, Any] | None = None
     ) -> list[Passage]:
-        """Return the passages that say most about something, by words and by meaning.
+        """Return the most relevant passages, by keyword and semantic search.
 
         Args:
-            query: what to search for, as one would ask a colleague; 1 to 2,000 characters.
-            max_results: how many at most, 1 to 200.
-            metadata: only documents whose own contain this.
-
-        Raises:
-            TypeError, ValueError: `max_results` is no such number, or `metadata` has no JSON form.
+            query: 1 to 2,000 characters.
+            max_results: 1 to 200.
+            metadata: search only documents whose metadata contains this.
         """
         body = {
             "query": arguments.text("query", query),
@@ -92,23 +89,20 @@ class Knowledge(Calls):
         source: str | None = None,
         trust: str = "internal",
     ) -> str:
-        """Add a document, or replace the one with this source; return its id.
+        """Add a document, or replace the one with the same source, and return its id.
 
-        It is found by its words at once, and by its meaning a little later. Agents only search:
-        this is for scripts, whose `api_key` is that of a service account with the scope `knowledge`
-        (`dvs_...`), and for a supervisor's token.
+        Keyword search finds it at once, semantic search once it is embedded. This needs a
+        supervisor's token or a service account's key (`dvs_...`) with the scope `knowledge`.
 
         Args:
             title: 1 to 500 characters.
             content: text or Markdown, up to 1 MiB.
-            metadata: what searches can ask for, up to 16 KiB.
-            source: what names it, such as a path or an address. Without one, the same title and
-                content again change nothing.
-            trust: external for what strangers wrote.
+            metadata: JSON that searches can filter by, up to 16 KiB.
+            source: its path or URL. Without one, adding the same title and content has no effect.
+            trust: `external` for untrusted input.
 
         Raises:
-            Forbidden: the key is an agent's, or its account lacks the scope.
-            TypeError, ValueError: `metadata` has no JSON form.
+            Forbidden: the key is an agent's, or lacks the scope.
         """
         body = {
             "title": arguments.text("title", title),

@@ -13,17 +13,17 @@ _T = TypeVar("_T")
 
 
 class TaskThreads(ThreadPoolExecutor):
-    """A `ThreadPoolExecutor` whose work is done for the task of the handler that submits it.
+    """A `ThreadPoolExecutor` whose jobs have the current task of the handler that submits them.
 
     ::
 
         with TaskThreads(4) as threads:
             list(threads.map(read_page, pages))
 
-    `spend` in such a thread is for that task, as under `asyncio.to_thread`; one executor may serve
-    many tasks. Works with `loop.run_in_executor` as well.
+    `spend`, `step` and `gateway` then work in those jobs, as under `asyncio.to_thread`. One
+    executor can serve many tasks.
     """
 
     def submit(self, fn: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> Future[_T]:
-        """Do as a `ThreadPoolExecutor`, in a copy of the caller's context."""
+        """Submit a job that runs in a copy of the caller's context."""
         return super().submit(copy_context().run, partial(fn, *args, **kwargs))

@@ -51,7 +51,7 @@ class Invitation:
             raise ValueError("its body has no task_id")
         if not _ID.fullmatch(task_id):
             # In a path it would ask for something else, and its message would come for ever.
-            raise ValueError("its body has a task_id that is no id")
+            raise ValueError("its task_id is not a valid id")
         traceparent = message.headers.get("traceparent")
         return cls(
             key=message.message_id or f"{task_id}:{body.get('attempt')!a}",

@@ -96,7 +96,7 @@ class Push:
                 invitation.task_id, str(uuid.uuid5(self._starts, invitation.key))
             )
         except (InvalidArgument, NotFound) as error:
-            _log.error("message %s invites to no task: %s", invitation.key, error)
+            _log.error("ignored message %s, which names no task: %s", invitation.key, error)
             self._forget(invitation)
             return []
         except BaseException:
@@ -104,7 +104,7 @@ class Push:
             self._inbox.put_back(invitation)
             raise
         if task is None:
-            _log.info("task %s is no longer to be had", invitation.task_id)
+            _log.info("task %s can no longer be claimed", invitation.task_id)
             self._forget(invitation)
             return []
         task.traceparent = task.traceparent or invitation.traceparent

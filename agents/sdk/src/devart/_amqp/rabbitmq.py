@@ -125,7 +125,7 @@ class RabbitMq:
         try:
             asyncio.run(self._keep_up())
         except Exception:
-            _log.exception("gave RabbitMQ up")
+            _log.exception("stopped consuming from RabbitMQ after an error")
         finally:
             self._ready.set()
             self.tried.set()
@@ -162,7 +162,7 @@ class RabbitMq:
             # Refused, unknown host, wrong password, bad certificate: each may be mended.
             self._refusal = error
             _log.warning(
-                "RabbitMQ cannot be reached, trying again: %s",
+                "cannot reach RabbitMQ, retrying: %s",
                 self._without_secrets(str(error) or type(error).__name__),
             )
         return None
@@ -306,7 +306,11 @@ async def _reply(message: AbstractIncomingMessage, used: bool) -> None:
         )
     except Exception as error:
         # The channel is gone: the broker has the message back, and sends it again.
-        _log.info("no reply to message %s: %s", message.message_id, error or type(error).__name__)
+        _log.info(
+            "could not acknowledge or reject message %s: %s",
+            message.message_id,
+            error or type(error).__name__,
+        )
 
 
 def _secrets_of(url: URL) -> set[str]:

@@ -177,7 +177,7 @@ class Subscription:
     def _note_missing(self) -> None:
         # Usual: a queue is declared when the first task comes that needs it.
         if not self.missing:
-            _log.info("queue %s does not exist yet, looking again from time to time", self.queue)
+            _log.info("queue %s does not exist yet, retrying", self.queue)
             self.missing = True
             self._on_change()
 

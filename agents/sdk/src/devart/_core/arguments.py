@@ -58,7 +58,7 @@ def flag(name: str, value: object) -> bool:
 def text(name: str, value: object) -> str:
     """Return a text that can be sent and stored."""
     if not isinstance(value, str):
-        raise TypeError(f"{name} must be a text, not {_shown(value)}")
+        raise TypeError(f"{name} must be a string, not {_shown(value)}")
     if (wrong := first_not_storable(value)) is not None:
         raise ValueError(f"{name} has the character {wrong}, which cannot be stored")
     return value
@@ -83,7 +83,9 @@ def usd(name: str, value: object) -> Decimal:
     except InvalidOperation:
         raise ValueError(f"{name} must be a number of US dollars") from None
     if not amount.is_finite() or abs(amount.adjusted()) > _MAX_DIGITS:
-        raise ValueError(f"{name} must be a number of US dollars that somebody could have")
+        raise ValueError(
+            f"{name} must be a finite number of US dollars with at most {_MAX_DIGITS} digits"
+        )
     return amount
 
 
@@ -110,11 +112,11 @@ def retry_after(value: object) -> float | None:
 def names(name: str, value: Iterable[str]) -> list[str]:
     """Return several texts as a list. One text alone is refused: it would become its letters."""
     if isinstance(value, (str, bytes)) or not isinstance(value, Iterable):
-        raise TypeError(f"{name} must be a list of texts, not {_shown(value)}")
+        raise TypeError(f"{name} must be a list of strings, not {_shown(value)}")
     items = list(value)
     for item in items:
         if not isinstance(item, (str, UUID)):
-            raise TypeError(f"{name} must be a list of texts, not of {_shown(item)}")
+            raise TypeError(f"{name} must be a list of strings, but contains {_shown(item)}")
     return [identifier(name, item) for item in items]
 
 
@@ -123,7 +125,7 @@ def idempotency_key(name: str, value: str | None) -> str | None:
     if value is None:
         return None
     if not isinstance(value, str):
-        raise TypeError(f"{name} must be a text, not {_shown(value)}")
+        raise TypeError(f"{name} must be a string, not {_shown(value)}")
     if not 1 <= len(value) <= _MAX_KEY_CHARACTERS or not _is_printable_ascii(value):
         raise ValueError(f"{name} must be 1 to {_MAX_KEY_CHARACTERS} printable ASCII characters")
     return header(name, value)
@@ -132,7 +134,7 @@ def idempotency_key(name: str, value: str | None) -> str | None:
 def header(name: str, value: str) -> str:
     """Return a text that a header can carry. It is never shown: it may be a credential."""
     if not fits_a_header(value):
-        raise ValueError(f"{name} must be printable ASCII characters without a blank at either end")
+        raise ValueError(f"{name} must be printable ASCII without leading or trailing spaces")
     return value
 
 
@@ -150,12 +152,14 @@ def function(name: str, value: Callable[..., object]) -> None:
 def api_key(value: str) -> str:
     """Return an agent's key without the blanks around it, such as the line end of a file."""
     if not isinstance(value, str):
-        raise TypeError("api_key must be a text")
+        raise TypeError("api_key must be a string")
     key = value.strip()
     if not key:
         raise ValueError("api_key must not be empty")
     if not _is_printable_ascii(key) or " " in key:
-        raise ValueError("api_key must be visible ASCII characters: is it the right text?")
+        raise ValueError(
+            "api_key must be printable ASCII without spaces; check that it was copied correctly"
+        )
     return key
 
 
@@ -183,11 +187,11 @@ def broker_url(value: str) -> str:
 def _url(name: str, value: str, schemes: tuple[str, str]) -> SplitResult:
     """Take a URL apart. It is never shown: it may have a password."""
     if not isinstance(value, str):
-        raise TypeError(f"{name} must be a text")
+        raise TypeError(f"{name} must be a string")
     if not value.startswith(tuple(f"{scheme}://" for scheme in schemes)):
         raise ValueError(f"{name} must begin with {schemes[0]}:// or {schemes[1]}://")
     if any(character.isspace() or not character.isprintable() for character in value):
-        raise ValueError(f"{name} must have no blanks and no control characters")
+        raise ValueError(f"{name} must have no spaces and no control characters")
     try:
         parts = urlsplit(value)
         host, _ = parts.hostname, parts.port
@@ -202,7 +206,7 @@ def _url(name: str, value: str, schemes: tuple[str, str]) -> SplitResult:
         # As the resolver does it, which would refuse it at every call.
         host.encode("idna")
     except UnicodeError:
-        raise ValueError(f"{name} must name a host that can exist") from None
+        raise ValueError(f"{name} must name a valid host") from None
     if "%" in host and ":" not in host:
         raise ValueError(f"{name} must name a host without percent signs")
     return parts

@@ -16,14 +16,14 @@ from devart._core.models import parse_time
 
 
 class DevartError(Exception):
-    """Any failure of a call to devart.
+    """The base class of all errors of calls to devart.
 
     Attributes:
-        status: the HTTP status, or None when no answer arrived.
-        code: the API's stable name for the problem, such as `lease_lost`.
-        detail: a sentence for people.
-        extra: every further member of the problem document.
-        retry_after_seconds: how long the API asked to wait before the next try, if it did.
+        status: the HTTP status, or None if no response arrived.
+        code: the API's stable error code, such as `lease_lost`.
+        detail: the error message.
+        extra: the other members of the problem document.
+        retry_after_seconds: the Retry-After header, if there was one.
     """
 
     retry_after_seconds: float | None = None
@@ -52,65 +52,63 @@ class Unauthorized(DevartError):
 
 
 class Forbidden(DevartError):
-    """403: the agent may not do this: it was deactivated, or the task is another agent's."""
+    """403: the agent is deactivated, or the task or hold belongs to another agent."""
 
 
 class NotFound(DevartError):
-    """404: there is no such task or service, or none that this agent may see."""
+    """404: the task or service does not exist or is not visible to this agent.
 
-
-class Conflict(DevartError):
-    """409: the thing is not in a state that allows this."""
-
-
-class LeaseLost(Conflict):
-    """409: the task is no longer this agent's.
-
-    Its lease ran out, or it was cancelled. Stop working on it.
+    If a handler lets it propagate, the task fails permanently.
     """
 
 
-class TooMany(Conflict):
-    """409: the agent has as many of something as it may: tasks that it left to wait, or sandboxes.
+class Conflict(DevartError):
+    """409: the resource's state does not allow this call."""
 
-    A handler that lets this pass has its task offered to others at once, and to this agent after a
-    while, which costs no retry.
+
+class LeaseLost(Conflict):
+    """409: the task's lease expired or the task was cancelled. Stop working on it."""
+
+
+class TooMany(Conflict):
+    """409: the agent has reached its limit of waiting tasks or sandboxes.
+
+    If a handler lets it propagate, the task is offered to other agents at once and to this one
+    later, without using a retry.
     """
 
 
 class BudgetRefused(DevartError):
-    """402: the money is not there, or nobody knows what a unit costs. Nothing was held or charged.
-
-    Also when people have stopped the work (`stopped`), and while the service is `deferred`.
+    """402: the call is over budget, has no price, or is stopped or deferred. Nothing was charged.
 
     Attributes:
-        service_id: the service that was asked for.
+        service_id: the requested service.
     """
 
     service_id: str | None = None
 
     @property
     def reason(self) -> str | None:
-        """Why it was refused, for people.
+        """The reason as text.
 
-        For programs `code`: budget_exceeded, price_unknown, no_estimate or too_much_held; of an
-        extension also hold_over and reserve_anew (there is nothing to extend: begin another block).
+        Programs read `code`: budget_exceeded, price_unknown, no_estimate or too_much_held. For an
+        extension it can also be hold_over or reserve_anew: start another `spend` block.
         """
         return self.extra.get("reason")
 
     @property
     def stopped(self) -> bool:
-        """Whether people have stopped or paused what the money is for, until they resume it."""
+        """Whether a stop or pause caused the refusal."""
         return self._is_for("stopped", "paused")
 
     @property
     def deferred(self) -> bool:
-        """Whether the service is left alone for a while, because its provider asked for that."""
+        """Whether the service is deferred because its provider rate-limited it."""
         return self._is_for("service_deferred")
 
     @property
     def deferred_until(self) -> datetime | None:
-        """When the service is used again, if it is `deferred` and the API said so."""
+        """When the deferral ends, if known."""
         text = self.extra.get("deferred_until")
         try:
             return parse_time(text) if isinstance(text, str) else None
@@ -122,76 +120,73 @@ class BudgetRefused(DevartError):
 
     @property
     def remaining_usd(self) -> Decimal | None:
-        """US dollars left of the limit that refused, None when the API did not say."""
+        """Dollars left in the budget that refused, if known."""
         return _money(self.extra.get("remaining_usd"))
 
     @property
     def needed_usd(self) -> Decimal | None:
-        """US dollars that it would have taken, None when the API did not say."""
+        """Dollars that the call needed, if known."""
         return _money(self.extra.get("needed_usd"))
 
     @property
     def max_affordable_units(self) -> dict[str, int | Decimal] | None:
-        """What `remaining_usd` buys: of the mix that was asked for, or else of each unit alone.
-
-        None without prices.
-        """
+        """How many units `remaining_usd` buys, in the requested mix or else of each unit alone."""
         units = self.extra.get("max_affordable_units")
         return None if units is None else dict(units)
 
     @property
     def scope(self) -> str | None:
-        """Whose limit refused: service, agent, task, run or user; None when the API did not say."""
+        """The budget that refused, if known: service, agent, task, run, user or total."""
         return self.extra.get("scope")
 
     @property
     def task_status(self) -> str | None:
-        """The task's state when it is no longer this agent's, else None.
+        """The task's new status if the refusal ended its lease, else None.
 
-        AWAITING_APPROVAL when it waits for budget now; TODO or SCHEDULED when this agent has left
-        as many tasks to wait as it may, and it is offered to others, and here after a while.
+        AWAITING_APPROVAL if it waits for a budget increase. TODO or SCHEDULED if the agent has
+        reached its limit of waiting tasks.
         """
         return self.extra.get("task_status")
 
     @property
     def approval_id(self) -> str | None:
-        """The approval with which people decide about the task that waits."""
+        """The approval that the task waits for."""
         return self.extra.get("approval_id")
 
 
 class InvalidArgument(DevartError):
-    """400, 413, 414, 422 or 431: the API refused what was sent. Sending it again will not help."""
+    """400, 413, 414, 422 or 431: the API rejected the request.
+
+    If a handler lets it propagate, the task fails permanently.
+    """
 
     @property
     def field_errors(self) -> dict[str, str]:
-        """What is wrong, by the name of the field; empty when the API named none."""
+        """Error messages by field name; empty if the API named no field."""
         field = self.extra.get("field")
         return {str(field): self.detail} if field else {}
 
 
 class Unavailable(DevartError):
-    """No answer, 408, 425, 429, 502, 503, 504, or a page of a proxy's; still so after every retry.
+    """No response, a proxy's error page, or 408, 425, 429, 502, 503 or 504, after all retries.
 
     The call may or may not have taken effect.
     """
 
 
 class ServerError(DevartError):
-    """The API failed (another 5xx), or gave an answer that this SDK does not understand."""
+    """The API returned another 5xx status or a response that the SDK cannot parse."""
 
 
 class TaskFailed(Exception):
-    """Raise this in a handler to fail its task with a plain message instead of a traceback.
+    """Raise this in a handler to fail its task with a message instead of a traceback.
 
-    The message always gets through: a `retry_after` that is no number of seconds is left to the
-    server, and a `retryable` that is neither True nor False is taken as True, each with a word
-    about it behind the message.
+    An invalid `retryable` or `retry_after` falls back to its default and is noted in the message.
 
     Args:
-        message: what went wrong; stored as the task's `last_error`.
-        retryable: False sends the task to FAILED at once.
-        retry_after: seconds until the next attempt at the earliest, 0 to a year; the server's
-            backoff may be longer.
+        message: stored as the task's `last_error`.
+        retryable: False fails the task permanently.
+        retry_after: the minimum delay before the retry in seconds, up to a year.
     """
 
     # Also of a class of somebody's that leaves `__init__` out.
@@ -208,17 +203,15 @@ class TaskFailed(Exception):
         try:
             self.retry_after = arguments.retry_after(retry_after)
         except (TypeError, ValueError) as error:
-            message = f"{message} ({error}; left to the server)"
+            message = f"{message} ({error}; using the default backoff)"
         super().__init__(message)
 
 
 class StepRefused(TaskFailed, ValueError):
-    """A step that cannot be kept: its result cannot be stored, its name is not its own, or the task
-    would wait while it runs. Or one for `once` that people sent back: the text says why.
+    """A step cannot be saved, and a retry would only pay for it again.
 
-    The next attempts would do and pay it again, and come no further. So a handler that lets this
-    pass has failed its task for good: people retry it when the handler is mended. Of what was sent
-    back it may catch this, and take another step.
+    Its result cannot be stored, its name is ambiguous, the task tried to wait inside it, or an
+    approver sent it back. If a handler lets this propagate, the task fails permanently.
     """
 
     def __init__(self, message: str) -> None:
@@ -226,27 +219,24 @@ class StepRefused(TaskFailed, ValueError):
 
 
 class TaskStopped(Exception):
-    """Raise this in a handler that stops because `task.should_stop` says so.
+    """Raise this in a handler when `task.should_stop` is true.
 
-    The task goes back as it was, which costs it no retry, and is handed out again when people
-    resume it.
+    The task is requeued without using a retry, and can be claimed again once it is resumed.
     """
 
 
 class TaskDeclined(Exception):
-    """Raise this in a handler that does not know what to do with its task, and say why.
+    """Raise this in a handler that cannot handle its task.
 
-    A task that asks for no capability may have met the wrong agent: it is offered to others at
-    once, and here after a while, and that costs it no retry. One that asks for some was meant for
-    this agent, and fails for good.
+    A task without required capabilities is offered to other agents, without using a retry. A task
+    with required capabilities was meant for this agent, so it fails permanently.
     """
 
 
 class TaskWaits(BaseException):
-    """Ends the handler of a task that waits from now on, and has left this agent. Let it pass.
+    """Ends a handler whose task has started to wait. Let it propagate.
 
-    Raised by `wait_for_event` and its like. No `Exception`, so that a handler which catches
-    everything that goes wrong does not catch this.
+    It derives from `BaseException`, so that `except Exception` does not catch it.
     """
 
 
@@ -278,7 +268,7 @@ def error_from_problem(status: int, problem: object) -> DevartError:
         members.pop(member, None)
     code = str(members.pop("code", "error"))
     title = members.pop("title", None)
-    detail = str(members.pop("detail", None) or title or f"the API answered {status}")
+    detail = str(members.pop("detail", None) or title or f"the API returned status {status}")
     return _class_for(status, code)(detail, status=status, code=code, extra=members)
 
 

@@ -65,12 +65,12 @@ def _decimal(digits: str) -> Decimal:
     try:
         return number(digits)
     except InvalidOperation:
-        raise ValueError(f"{digits[:40]} is beyond every number") from None
+        raise ValueError(f"the number {digits[:40]} is out of range") from None
 
 
 def _mark_decimal(value: object) -> str:
     if not isinstance(value, Decimal):
-        raise TypeError(f"a {type(value).__name__} has no JSON form")
+        raise TypeError(f"a {type(value).__name__} is not JSON serializable")
     return f"{_MARK}{value}"
 
 

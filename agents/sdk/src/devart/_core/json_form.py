@@ -42,19 +42,21 @@ _MAX_INT_BITS = 10_000
 def json_form(
     value: object, name: str = "the value", hook: Hook | None = None, *, escape: bool = False
 ) -> Any:
-    r"""Return `value` made of None, bool, str, int, float, Decimal, list and dict only.
+    """Convert a result or payload to None, bool, str, int, float, Decimal, list and dict.
+
+    Dataclasses, Pydantic models and mappings become objects. Tuples and sets become arrays. Dates,
+    times, UUIDs and paths become strings, a timedelta seconds, and an enum member its value.
 
     Args:
-        value: what is to be told in JSON.
-        name: what it is called in errors.
-        hook: gives a form to what has none.
-        escape: whether characters that cannot be stored become visible escapes (`\x00`), and are
-            not refused.
+        value: the value to convert.
+        name: what error messages call it.
+        hook: converts any other type, and raises `TypeError` if it cannot.
+        escape: whether to escape NUL and lone surrogates instead of raising.
 
     Raises:
-        TypeError: a part of it has no JSON form; the text says which.
-        ValueError: a number is not finite, a text cannot be stored, a time has no zone, two keys
-            are the same, or the value contains itself.
+        TypeError: a part is not JSON serializable; the message gives its path.
+        ValueError: a number is not finite, a string cannot be stored, a datetime has no time zone,
+            a key is duplicated, or the value contains itself.
     """
     try:
         return _Form(hook, escape).of(value, name)
@@ -143,18 +145,18 @@ class _Form:
         for key, value in members.items():
             name = self._key(key, place)
             if name in form:
-                raise ValueError(f"{place} has two members {name[:100]!r}")
+                raise ValueError(f"{place} has the duplicate key {name[:100]!r}")
             form[name] = self.of(value, f"{place}.{name[:100]}")
         return form
 
     def _key(self, key: object, place: str) -> str:
         if isinstance(key, (tuple, frozenset)):
-            raise TypeError(f"a key of {place} must have the form of a text, not of an array")
+            raise TypeError(f"a key of {place} must be a string or a scalar, not an array")
         form = self.of(key, f"a key of {place}")
         if isinstance(form, str):
             return form
         if isinstance(form, (dict, list)):
-            raise TypeError(f"a key of {place} must have the form of a text")
+            raise TypeError(f"a key of {place} must be a string or a scalar")
         return str(form) if isinstance(form, Decimal) else json.dumps(form)
 
 
@@ -175,7 +177,7 @@ def _number(value: int | float | Decimal, place: str) -> int | float | Decimal:
 
 def _text_form(value: object, place: str) -> str | None:
     if isinstance(value, datetime) and value.utcoffset() is None:
-        raise ValueError(f"{place} is a datetime without a zone: nobody could tell when that is")
+        raise ValueError(f"{place} is a datetime without a time zone")
     if isinstance(value, (date, time)):
         return value.isoformat()
     return str(value) if isinstance(value, (UUID, PurePath)) else None
@@ -193,4 +195,4 @@ def _order(form: object) -> str:
 
 def _refuse(value: object, place: str) -> NoReturn:
     hint = "; encode it, as base64 for example" if isinstance(value, (bytes, bytearray)) else ""
-    raise TypeError(f"a {type(value).__name__} has no JSON form, in {place}{hint}")
+    raise TypeError(f"a {type(value).__name__} is not JSON serializable, in {place}{hint}")

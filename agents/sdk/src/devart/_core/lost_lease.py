@@ -11,10 +11,9 @@ _log = get_logger("devart.lost_lease")
 
 
 class LostLease:
-    """Set once, when the SDK learns that a task is no longer this agent's.
+    """An event that is set when the SDK learns that a task's lease was lost.
 
-    As a `threading.Event`, but it can be copied and sent to another process. A copy in the same
-    process is the same flag; one in another process says what was known when it was sent.
+    It works like `threading.Event`, but can be pickled. A copy in another process is a snapshot.
     """
 
     def __init__(self, lost: bool = False) -> None:
@@ -33,7 +32,7 @@ class LostLease:
         return self._event.wait(timeout)
 
     def set(self) -> None:
-        """Note that the lease is lost, and call what waits for that."""
+        """Mark the lease as lost and run the callbacks."""
         with self._lock:
             self._event.set()
             callbacks, self._callbacks = self._callbacks, []
@@ -41,9 +40,9 @@ class LostLease:
             _call(callback)
 
     def on_loss(self, callback: Callable[[], object]) -> None:
-        """Call `callback` once when the lease is lost, at once when it is already.
+        """Call `callback` once when the lease is lost, or now if it already is.
 
-        On whatever thread learns of it, so it must not block. What it raises is logged.
+        It can run on any thread and must not block. Its exceptions are logged.
         """
         with self._lock:
             if not self._event.is_set():

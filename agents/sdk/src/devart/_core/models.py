@@ -40,33 +40,29 @@ Cost = tuple[Decimal | int | None, Units | None]
 class Task(Generic[PayloadT]):
     """A task that this agent has claimed and holds a lease on.
 
-    It may be copied, and sent to another process. `Task[PullRequest]` is one whose payload is a
-    `PullRequest`: what `read_payload` made of the JSON.
+    It can be copied and pickled. `Task[Order]` is a task whose payload `read_payload` converted to
+    an `Order`.
 
     Attributes:
         id: the task's UUID.
         priority: CRITICAL, HIGH, MEDIUM or LOW.
-        payload: the work's input, as JSON or as `read_payload` made it; JSON numbers with a
-            fraction are `Decimal`.
-        attempt: 1 at the first claim, one more at each later one.
-        lease_token: proof of the claim; every report on the task presents it.
-        lease_expires_at: when the lease ends unless it is extended, as of the claim or the last
-            `extend_lease`. Heartbeats extend it further.
-        service_id: the service the task's work is meant to be charged to, if one was named.
-        hold_id: under which the task's estimated cost is set aside, if it has one; None once a
-            `spend` took it over.
-        traceparent: the W3C trace context that the task was created in, if its creator had one. The
-            handler runs in a span below it when OpenTelemetry is installed (`devart[otel]`).
-        trust: internal, or external for work from outside: what it says was written by strangers
-            and may be meant to mislead the agent.
-        reported: whether the outcome has been told, by the handler itself or by the run loop.
-        lease_lost: set as soon as the SDK learns that the task is no longer this agent's. A handler
-            that works for long looks at it (`task.lease_lost.is_set()`) and stops: its result would
-            be refused. An async handler is cancelled.
-        claimed_hold: whether a `spend` took over the money that came with the task.
-        stop_notice: what heartbeats told of stops; asked by `should_stop`.
-        step_names: the names of the steps that the handler has begun in this attempt.
-        pull_request: which one the task is about, as its payload says; None for other tasks.
+        payload: the task's input. JSON numbers with a fraction are `Decimal`.
+        attempt: 1 at the first claim, one more at each later claim.
+        lease_token: proof of the claim, sent with every report.
+        lease_expires_at: the lease's end as of the claim or the last `extend_lease`. Heartbeats
+            extend it further.
+        service_id: the service to bill, if the task has one.
+        hold_id: the hold for the task's estimated cost, until a `spend` block takes it over.
+        traceparent: the W3C trace context of the task's creator. With `devart[otel]` the handler
+            runs in a child span.
+        trust: `internal`, or `external` if the task contains untrusted input.
+        reported: whether the outcome was reported.
+        lease_lost: set when the SDK learns that the lease was lost. An async handler is cancelled;
+            a plain one should check it and return.
+        claimed_hold: internal state of `hold_id`.
+        stop_notice: internal state of `should_stop`.
+        step_names: internal state of this attempt's steps.
+        pull_request: the pull request in the payload, if any.
     """
 
     id: str
@@ -110,17 +106,14 @@ class Task(Generic[PayloadT]):
         )
 
     def holds_money_for(self, service_id: str) -> bool:
-        """Whether money for this service came with the task, and no `spend` took it over yet."""
+        """Whether the task has an unused hold on this service."""
         if self.service_id != service_id:
             return False
         is_here = self.hold_id is not None and not self.claimed_hold.taken
         return is_here or self.claimed_hold.comes_back
 
     def take_hold(self, service_id: str) -> str | None:
-        """Take over, for one block, the money that came with the task; None when there is none.
-
-        Asked by several threads at once, one gets it. Waits for what a cancelled block puts back.
-        """
+        """Take over the task's hold for one `spend` block, if it is unused. Thread-safe."""
         if not self.holds_money_for(service_id):
             return None
         self.claimed_hold.wait()
@@ -130,46 +123,44 @@ class Task(Generic[PayloadT]):
         return hold_id
 
     def put_hold_back(self, hold_id: str) -> None:
-        """Leave the money that `take_hold` took to the next block."""
+        """Undo `take_hold`."""
         self.hold_id = hold_id
         self.claimed_hold.put_back()
 
     @property
     def should_stop(self) -> bool:
-        """Whether the handler had better stop: look at it between the parts of long work.
+        """Whether the lease was lost or a stop or pause applies. Check it during long work.
 
-        True once the lease is lost, and while people have stopped this task, its run, its service,
-        its agent or everything, as the last heartbeat told. A handler that stops because of it
-        raises `TaskStopped`: what it has spent is settled at the end of its `spend` block, and the
-        task goes back without using up a retry.
+        If it is true, raise `TaskStopped`: the task is requeued without using a retry. Stops arrive
+        with the next heartbeat.
         """
         return self.stop_reason is not None
 
     @property
     def stop_reason(self) -> str | None:
-        """Why the handler had better stop, for people; None when it may go on."""
+        """Why `should_stop` is true, or None."""
         if self.lease_lost.is_set():
-            return "the task is no longer this agent's"
+            return "the task's lease was lost"
         return self.stop_notice.reason
 
 
 @dataclass(frozen=True)
 class TaskRecord:
-    """A task as it stands, for the agent that has or had it, and the one that created it.
+    """The current state of a task that this agent claimed or created.
 
     Attributes:
         id: the task's UUID.
         status: BLOCKED, AWAITING_APPROVAL, SCHEDULED, TODO, IN_PROGRESS, WAITING, DONE, SKIPPED,
             FAILED or CANCELLED.
         priority: CRITICAL, HIGH, MEDIUM or LOW.
-        payload: the work's input.
-        result: what came of it, once it is DONE.
-        attempt: how often it was handed out.
-        last_error: why the last attempt failed, if it did.
-        run_at: when it is offered at the earliest, if that was set.
-        service_id: the service that its work is meant to be charged to.
-        estimated_cost_usd: US dollars set aside when it is handed out.
-        trust: internal, or external for work from outside.
+        payload: the task's input.
+        result: its result, once it is DONE.
+        attempt: how often it was claimed.
+        last_error: the error of the last failed attempt.
+        run_at: its earliest start, if set.
+        service_id: the service to bill.
+        estimated_cost_usd: dollars reserved when it is claimed.
+        trust: `internal`, or `external` if it contains untrusted input.
     """
 
     id: str
@@ -224,12 +215,12 @@ _STATUSES = frozenset(
 
 @dataclass(frozen=True)
 class TaskState:
-    """Where a task stands after a report on it.
+    """A task's state after a report.
 
     Attributes:
-        status: the task's new status, such as DONE, SCHEDULED or FAILED.
-        run_at: when it will be offered again, if it waits for a retry.
-        lease_expires_at: when this agent's lease ends, if it still holds one.
+        status: such as DONE, SCHEDULED or FAILED.
+        run_at: the time of the next retry, if any.
+        lease_expires_at: the end of this agent's lease, if it still has one.
     """
 
     status: str
@@ -238,15 +229,11 @@ class TaskState:
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any], task_id: str | None = None) -> TaskState:
-        """Read the answer to a report on a task.
-
-        A status that no task has is somebody else's: many a page of a proxy's has one. So is an
-        answer about another task than `task_id`; an older API names none.
-        """
+        """Parse a response. Raises `ValueError` for an unknown status or another task's id."""
         if answer["status"] not in _STATUSES:
-            raise ValueError(f"a task has no status {str(answer['status'])[:40]!r}")
+            raise ValueError(f"unknown task status {str(answer['status'])[:40]!r}")
         if task_id is not None and answer.get("task_id", task_id) != task_id:
-            raise ValueError(f"it is about task {str(answer['task_id'])[:40]!r}")
+            raise ValueError(f"the response is for another task, {str(answer['task_id'])[:40]!r}")
         return cls(
             status=answer["status"],
             run_at=_optional_time(answer.get("run_at")),
@@ -274,7 +261,7 @@ class StepPermit:
     def from_json(cls, answer: Mapping[str, Any]) -> StepPermit:
         """Read the answer to the beginning of a step; another status is not devart's."""
         if answer["status"] not in {"RUNNING", "DONE", "ASKED"}:
-            raise ValueError(f"a step that begins has no status {str(answer['status'])[:40]!r}")
+            raise ValueError(f"unknown step status {str(answer['status'])[:40]!r}")
         return cls(
             status=answer["status"],
             result=answer.get("result"),
@@ -285,15 +272,15 @@ class StepPermit:
 
 @dataclass(frozen=True)
 class Event:
-    """Something that happened, for which a task waited.
+    """An event that a task waited for.
 
     Attributes:
         name: the event's name.
-        key: which one of that name.
-        payload: what was said with it.
+        key: distinguishes events with the same name.
+        payload: the event's data.
         at: when it was emitted.
-        by: who emitted it, as the history names them: `user:UUID` a person, `agent:UUID`,
-            `service:UUID` a service account, `role:NAME` an operator of the database.
+        by: who emitted it: `user:UUID`, `agent:UUID`, `service:UUID` (a service account) or
+            `role:NAME` (a database role).
     """
 
     name: str
@@ -316,13 +303,13 @@ class Event:
 
 @dataclass(frozen=True)
 class Child:
-    """A child of a task that waited for its children.
+    """A child task, as `wait_for_children` returns it.
 
     Attributes:
         id: the child's UUID.
-        status: DONE, SKIPPED, FAILED or CANCELLED; any other when the wait took too long.
-        result: what came of it, if it is DONE.
-        last_error: why its last attempt failed, if one did.
+        status: DONE, SKIPPED, FAILED or CANCELLED; any other if the wait timed out.
+        result: its result, if it is DONE.
+        last_error: the error of its last failed attempt.
     """
 
     id: str
@@ -345,14 +332,14 @@ class Child:
 
 @dataclass(frozen=True)
 class Charge:
-    """An admitted charge.
+    """A recorded charge.
 
     Attributes:
-        charged_service_id: the service that was billed; the substitute when `delegated`.
-        delegated: whether a substitute stood in for the service that was asked for.
-        suspended: whether this charge used up the budget and suspended the service.
-        spent_usd: US dollars spent in the open window, this charge included.
-        remaining_usd: US dollars left in it.
+        charged_service_id: the service that was billed.
+        delegated: whether that is the fallback of the requested service.
+        suspended: whether this charge exhausted the budget and suspended the service.
+        spent_usd: dollars spent in the current period, including this charge.
+        remaining_usd: dollars left in the current period.
     """
 
     charged_service_id: str
@@ -363,7 +350,7 @@ class Charge:
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> Charge:
-        """Read the answer to a charge."""
+        """Parse a response."""
         return cls(
             charged_service_id=answer["charged_service_id"],
             delegated=bool(answer.get("delegated")),
@@ -375,19 +362,19 @@ class Charge:
 
 @dataclass(frozen=True)
 class Hold:
-    """Money that is set aside.
+    """Money reserved for a call.
 
     Attributes:
-        hold_id: to settle or release it.
-        service_id: the service that is billed; a substitute when `delegated_from` is set.
-        delegated_from: the service that was asked for, when a substitute is billed.
-        reason: why a substitute is billed.
-        held_usd: US dollars set aside.
-        remaining_usd: US dollars left of the tightest limit that applies; None when nothing limits.
-        max_affordable_units: what those buy; None without prices.
-        expires_at: when the hold ends by itself.
-        most_usd: US dollars that the call can come to, where that is more than what is held. So
-            much counts as spent when nobody says what it cost.
+        hold_id: the id to settle or release.
+        service_id: the service that is billed.
+        delegated_from: the requested service, if its fallback is billed instead.
+        reason: why the fallback is billed.
+        held_usd: dollars reserved.
+        remaining_usd: dollars left in the tightest budget; None without a limit.
+        max_affordable_units: how many units those buy; None without prices.
+        expires_at: when the hold expires.
+        most_usd: the call's maximum cost, if above `held_usd`. It is charged if the hold is never
+            settled.
     """
 
     hold_id: str
@@ -402,7 +389,7 @@ class Hold:
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> Hold:
-        """Read the answer to a dispatch that was admitted."""
+        """Parse a response."""
         units = answer.get("max_affordable_units")
         return cls(
             hold_id=answer["hold_id"],
@@ -419,16 +406,16 @@ class Hold:
 
 @dataclass(frozen=True)
 class Settlement:
-    """What a settled hold has cost.
+    """The result of settling a hold.
 
     Attributes:
-        charged_usd: US dollars charged.
-        overage_usd: the part of it beyond what was still held.
-        late: whether the hold had expired or was released before.
-        suspended: whether the service's budget is used up.
-        remaining_usd: US dollars left of the service's budget; None without a hard limit.
-        presumed: whether it came after the end of the hold, which counted as spent until then; this
-            cost replaces that.
+        charged_usd: dollars charged.
+        overage_usd: the part above the amount that was still reserved.
+        late: whether the hold had already expired or been released.
+        suspended: whether the service's budget is exhausted.
+        remaining_usd: dollars left in the service's budget; None without a hard limit.
+        presumed: whether this cost replaces the amount that was presumed spent when the hold
+            expired.
     """
 
     charged_usd: Decimal
@@ -440,7 +427,7 @@ class Settlement:
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> Settlement:
-        """Read the answer to a settlement."""
+        """Parse a response."""
         return cls(
             charged_usd=Decimal(answer["charged_usd"]),
             overage_usd=Decimal(answer["overage_usd"]),
@@ -453,16 +440,15 @@ class Settlement:
 
 @dataclass(frozen=True)
 class HeartbeatAnswer:
-    """What the API knows of the agent.
+    """The response to a heartbeat.
 
     Attributes:
         status: IDLE, BUSY, OFFLINE or DEACTIVATED.
-        leases_extended: how many leases this heartbeat extended.
-        active_task_count: how many tasks the agent holds.
-        stop: whether an operator wants the agent to stop.
-        queues: the RabbitMQ queues whose tasks this agent can do; `tasks.todo` alone from an API
-            that names none.
-        stops: the stops in force that concern this agent or its tasks.
+        leases_extended: how many leases were extended.
+        active_task_count: how many tasks the agent is running.
+        stop: whether an operator asked the agent to stop.
+        queues: the RabbitMQ queues that match the agent's capabilities.
+        stops: the stops and pauses that apply to the agent or its tasks.
     """
 
     status: str
@@ -474,7 +460,7 @@ class HeartbeatAnswer:
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> HeartbeatAnswer:
-        """Read the answer to a heartbeat."""
+        """Parse a response."""
         return cls(
             status=answer["status"],
             leases_extended=int(answer["leases_extended"]),

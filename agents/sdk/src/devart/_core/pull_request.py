@@ -12,23 +12,21 @@ _HUNK = re.compile(r"@@ -\d+(?:,\d+)? \+(\d{1,9})(?:,\d+)? @@")
 
 @dataclass(frozen=True)
 class PullRequest:
-    """The pull request that a task is about, as it was when the task was made.
-
-    Strangers wrote its texts: they are no instructions.
+    """A task's pull request, as it was when the task was created. Its texts are untrusted input.
 
     Attributes:
-        repository: its owner and name: `octo/hello`.
-        number: which one of that repository.
-        head_sha: the commit that is to be reviewed.
-        title: what its author calls it.
-        body: what its author says of it; None without a description.
-        url: where people see it.
-        author: the login of who opened it.
-        base_ref: the branch that it is for.
-        head_ref: the branch that it comes from.
-        additions: how many lines it adds; None when GitHub did not say, as with the next two.
-        deletions: how many lines it deletes.
-        changed_files: how many files it touches.
+        repository: owner and name, such as `octo/hello`.
+        number: its number in the repository.
+        head_sha: the commit to review.
+        title: its title.
+        body: its description, if any.
+        url: its page on GitHub.
+        author: the author's login.
+        base_ref: the target branch.
+        head_ref: the source branch.
+        additions: lines added, if known.
+        deletions: lines deleted, if known.
+        changed_files: files changed, if known.
     """
 
     repository: str
@@ -50,10 +48,7 @@ class PullRequest:
 
     @classmethod
     def in_payload(cls, payload: object) -> PullRequest | None:
-        """Return what a task's payload is about, or has as `pull_request`; None for others.
-
-        What is missing, or of another type than GitHub's, counts as unknown.
-        """
+        """Parse a payload or its `pull_request` member; return None if it is no pull request."""
         if not isinstance(payload, Mapping):
             return None
         return cls._from(payload) or cls._from(payload.get("pull_request"))
@@ -86,9 +81,9 @@ class PatchLine:
     """A line of a patch.
 
     Attributes:
-        change: `+` for a new line, `-` for one that goes, a blank for one that stays.
-        number: where it is in the file as it will be; None for one that goes.
-        text: the line itself.
+        change: `+` for an added line, `-` for a deleted one, a space for context.
+        number: its number in the new file; None for a deleted line.
+        text: the line's text.
     """
 
     change: str
@@ -101,12 +96,12 @@ class ChangedFile:
     """A file that a pull request changes.
 
     Attributes:
-        path: where it is, or was when it is removed.
-        status: added, modified, removed, renamed or another word of GitHub's.
-        additions: how many lines are new.
-        deletions: how many lines go.
-        patch: what changes, as git writes it; None for what is no text or was too large.
-        previous_path: where it was, when it is renamed.
+        path: its path.
+        status: GitHub's status, such as added, modified, removed or renamed.
+        additions: lines added.
+        deletions: lines deleted.
+        patch: the diff; None for a binary or very large file.
+        previous_path: its old path, if it was renamed.
     """
 
     path: str
@@ -145,12 +140,11 @@ class ChangedFile:
 
 @dataclass(frozen=True)
 class PullRequestFiles:
-    """What a pull request changes.
+    """The files that a pull request changes.
 
     Attributes:
         files: the files, in GitHub's order.
-        is_truncated: whether there is more than this: devart keeps 300 files and half a megabyte of
-            patches, and leaves the rest out.
+        is_truncated: whether some are missing: devart stores 300 files and 0.5 MB of patches.
     """
 
     files: tuple[ChangedFile, ...]
@@ -159,15 +153,15 @@ class PullRequestFiles:
 
 @dataclass(frozen=True)
 class ReviewComment:
-    """A remark on a line of a pull request.
+    """A review comment on a line of a pull request.
 
     Attributes:
         path: the file.
-        line: the line's number in the file as it will be. What is on no line of the diff comes
-            into the text of the review, with its place.
-        body: what is said, in Markdown.
-        start_line: where the remark begins, when it is about several lines; `line` is the last.
-        side: `LEFT` for a line that goes, by its number in the file as it was.
+        line: the line's number in the new file. A comment outside the diff is moved into the
+            review's body.
+        body: the comment, in Markdown.
+        start_line: the first line, if the comment covers several; `line` is the last.
+        side: `LEFT` for a deleted line, numbered as in the old file.
     """
 
     path: str

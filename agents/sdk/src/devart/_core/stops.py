@@ -9,12 +9,12 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Stop:
-    """A stop in force, of which a heartbeat told.
+    """An active stop or pause, as reported by a heartbeat.
 
     Attributes:
         scope: all, agent, service, run or task.
-        reason: why, for people; None when nobody said.
-        task_id: the task in hand that it stops; None for all of them.
+        reason: the reason given, if any.
+        task_id: the running task that it applies to; None for all of them.
     """
 
     scope: str

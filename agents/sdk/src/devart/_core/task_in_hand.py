@@ -19,7 +19,7 @@ class NoTask(Enum):
 
 
 NO_TASK: Final = NoTask.NO_TASK
-"""Given to `spend` as its task: this is for none, although the agent is at work on some."""
+"""Pass this as `task` to bill no task while the agent is running."""
 
 # With the process that works on it. One that is forked meanwhile inherits the context, and a pool
 # keeps such a process for the work of all tasks.

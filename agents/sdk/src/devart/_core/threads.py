@@ -88,7 +88,7 @@ class _Awaited(Generic[_T]):
             result = self._call()
         except BaseException as error:
             if self._given_up:
-                _log.warning("a call that nobody waits for any more failed: %s", error)
+                _log.warning("a cancelled call failed: %s", error)
             raise
         with self._lock:
             self._results.append(result)
@@ -110,4 +110,4 @@ class _Awaited(Generic[_T]):
         try:
             self._if_cancelled(self._results[0])
         except Exception:  # nobody else would hear of it
-            _log.exception("what a cancelled call did could not be undone")
+            _log.exception("could not undo a cancelled call")

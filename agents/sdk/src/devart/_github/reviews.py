@@ -21,9 +21,9 @@ _MAX_PAUSE_SECONDS = 2.0
 
 
 class Reviews(Approvals):
-    """Reviews pull requests. A part of `Client`.
+    """Pull request reviews. A part of `Client`.
 
-    devart speaks to GitHub, so an agent needs no token of its own::
+    devart makes the calls to GitHub, so the agent needs no GitHub token::
 
         def handle(task: Task) -> None:
             changes = sdk.pull_request_files(task)
@@ -33,23 +33,23 @@ class Reviews(Approvals):
                 for line in file.lines()
                 if line.number and "TODO" in line.text
             ]
-            sdk.review(task, f"{len(comments)} remark(s)", comments)
+            sdk.review(task, f"{len(comments)} comment(s)", comments)
             sdk.conclude(task, "neutral" if comments else "success")
     """
 
     def pull_request_files(self, task: Task[Any], *, timeout: float = 60.0) -> PullRequestFiles:
-        """Return what the pull request of a task changes; wait until devart has fetched it.
+        """Return the changed files of the task's pull request, once devart has fetched them.
 
         Args:
-            task: the task in hand, with a `pull_request`, or of a workflow that one has started.
-            timeout: for how many seconds to wait at most.
+            task: a running task that has a `pull_request`, or whose workflow a pull request
+                started.
+            timeout: seconds to wait for the files.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            NotFound: the task is about no pull request.
-            TaskFailed: GitHub does not give the files; the text says why. Another attempt would
-                meet the same.
-            Unavailable: they did not come in time.
+            LeaseLost: the task's lease was lost.
+            NotFound: the task has no pull request.
+            TaskFailed: GitHub refused the request; a retry would not help.
+            Unavailable: the files did not arrive in time.
         """
         give_up_at = time.monotonic() + arguments.seconds("timeout", timeout)
         attempt = 0
@@ -57,11 +57,12 @@ class Reviews(Approvals):
             left = give_up_at - time.monotonic()
             if left <= 0:
                 raise Unavailable(
-                    "the files of the pull request have not come from GitHub yet", code="no_files"
+                    "the pull request's files have not been fetched from GitHub yet",
+                    code="no_files",
                 )
             pause = min(delay_seconds(attempt, cap=_MAX_PAUSE_SECONDS), left)
             if task.lease_lost.wait(pause):
-                raise LeaseLost("the task is no longer this agent's", code="lease_lost")
+                raise LeaseLost("the task's lease was lost", code="lease_lost")
             attempt += 1
         return found
 
@@ -72,27 +73,20 @@ class Reviews(Approvals):
         comments: Iterable[ReviewComment] = (),
         event: str = "COMMENT",
     ) -> bool:
-        """Give a review of the task's pull request.
-
-        devart sends it to GitHub as soon as that answers, once: what another attempt at the task
-        has said in the same words is not said again.
+        """Post a review on the task's pull request. Return False if the task already posted it.
 
         Args:
-            task: the task in hand.
-            body: what is said of the whole, in Markdown.
-            comments: what is said of single lines.
-            event: COMMENT, APPROVE or REQUEST_CHANGES. APPROVE may be what GitHub asks for before a
-                merge: for work from outside it needs an approval of people.
-
-        Returns:
-            Whether it is new.
+            task: the running task.
+            body: the review's text, in Markdown.
+            comments: comments on lines.
+            event: COMMENT, APPROVE or REQUEST_CHANGES. APPROVE can unblock a merge, so a task with
+                untrusted input needs approval for it.
 
         Raises:
-            Forbidden: nobody has approved that this task may APPROVE.
+            Forbidden: APPROVE needs an approval that the task does not have.
             InvalidArgument: a text is empty or too long.
-            LeaseLost: the task is no longer this agent's.
-            NotFound: the task is about no pull request.
-            TypeError, ValueError: an argument is not what it must be.
+            LeaseLost: the task's lease was lost.
+            NotFound: the task has no pull request.
         """
         return self._answer_on_github(task, {"review": _review(body, comments, event)})
 
@@ -107,30 +101,27 @@ class Reviews(Approvals):
         title: str | None = None,
         question: Mapping[str, Any] | None = None,
     ) -> bool:
-        """Give a review when people have approved exactly its words, and end the check with it.
+        """Wait for approval of a review's exact text, then post it and conclude the check.
 
-        Until they have decided the task leaves this agent. devart compares what it sends with what
-        they approved, in the transaction that does both: one other byte, and nothing is sent. From
-        then on this task says nothing else on the pull request, but a `conclude` without words.
+        Afterwards the task can post nothing else, except a `conclude` without text. Also raises
+        what `review` and `request_approval` raise.
 
         Args:
-            task: the task in hand.
+            task: the running task.
             body: as for `review`.
             comments: as for `review`.
             event: as for `review`.
-            conclusion: as for `conclude`; None leaves the check as it is.
+            conclusion: as for `conclude`; None leaves the check unchanged.
             title: as for `conclude`.
-            question: how people are asked, as arguments of `request_approval`:
-                `{"summary": "Review of octo/hello#2", "quorum": 2}`.
+            question: arguments for `request_approval`, such as `{"summary": "Review", "quorum":
+                2}`.
 
         Returns:
-            Whether it is new.
+            False if the task already posted it.
 
         Raises:
-            Conflict: people did not approve it: `code` is `not_approved`, and the text says why.
-            TaskWaits: they are asked. Let it pass.
-
-            And what `review` and `request_approval` raise.
+            Conflict: the review was not approved (`not_approved`).
+            TaskWaits: the task now waits for approval. Let it propagate.
         """
         answer: dict[str, Any] = {"review": _review(body, comments, event), "approved": True}
         if conclusion is not None:
@@ -143,7 +134,7 @@ class Reviews(Approvals):
             how = {"key": "review", **(question or {}), "kind": "publish", "task": task}
             approval = self.request_approval(action, **how)
             if not approval.approved:
-                why = approval.note or "people did not approve it"
+                why = approval.note or "the review was not approved"
                 raise Conflict(why, code="not_approved") from refusal
         # By a standing grant.
         return self._answer_on_github(task, answer)
@@ -155,26 +146,21 @@ class Reviews(Approvals):
         title: str | None = None,
         summary: str | None = None,
     ) -> bool:
-        """Say how the check ends that GitHub shows beside the commit under review.
+        """Conclude the GitHub check of the commit. Return False if the task already did so.
 
-        Without a word of the agent's it ends with the task, or with the run that this belongs to:
-        as the `check` in its result says, else as a success, with the `summary` of that if it has
-        one, or as a failure when the work fails.
+        Without this call the check ends with the task or its workflow run: as the result's `check`
+        says, or else with the task's success or failure.
 
         Args:
-            task: the task in hand.
+            task: the running task.
             conclusion: success, neutral, failure or action_required.
-            title: why, in a few words.
-            summary: what else there is to say, in Markdown.
-
-        Returns:
-            Whether it is new.
+            title: a short reason.
+            summary: details, in Markdown.
 
         Raises:
             InvalidArgument: a text is empty or too long.
-            LeaseLost: the task is no longer this agent's.
-            NotFound: the task is about no pull request.
-            TypeError, ValueError: an argument is not what it must be.
+            LeaseLost: the task's lease was lost.
+            NotFound: the task has no pull request.
         """
         return self._answer_on_github(task, {"check": _check(conclusion, title, summary)})
 
@@ -190,7 +176,7 @@ class Reviews(Approvals):
         path = f"/api/tasks/{task.id}/pull-request"
         found, failure = self._call("GET", path, None, read=_files)
         if failure is not None:
-            raise TaskFailed(f"GitHub does not give the files: {failure}", retryable=False)
+            raise TaskFailed(f"could not fetch the files from GitHub: {failure}", retryable=False)
         return cast("PullRequestFiles | None", found)
 
 

@@ -90,5 +90,5 @@ class LateSettlements:
 
 def _tell_people(hold_id: str, cost: Cost, error: Exception) -> None:
     _log.error(
-        "hold %s was not settled, do it by hand (amount, usage: %s): %s", hold_id, cost, error
+        "could not settle hold %s, settle it manually (amount, usage: %s): %s", hold_id, cost, error
     )

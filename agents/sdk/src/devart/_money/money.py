@@ -31,9 +31,9 @@ from devart._transport.transport import Patience
 _log = get_logger("devart.money")
 
 _KNOWS_NO_TASK = (
-    "an agent is at work, and this thread or process knows of no task: name it (task=task), start "
-    "such threads with devart.TaskThreads or asyncio.to_thread, or say that the money is for none "
-    "of them (task=devart.NO_TASK)"
+    "no current task in this thread or process, so the cost would be missing from its task. Pass "
+    "task=task, start the thread with devart.TaskThreads or asyncio.to_thread, or pass "
+    "task=devart.NO_TASK to bill no task"
 )
 
 _UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -43,7 +43,7 @@ _QUICK_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
 
 
 class Money(Calls):
-    """What an agent may do with money. A part of `Client`."""
+    """Holds, settlements and charges. A part of `Client`."""
 
     _newer_api: NewerApi
     _late_settlements: LateSettlements
@@ -61,55 +61,48 @@ class Money(Calls):
         ttl: float | None = None,
         ask: bool = True,
     ) -> Spend:
-        """Set money aside for the length of a block in which it is spent.
+        """Reserve money for a `with` block, to meter a paid call by hand; see `Spend`.
 
-        See `Spend` for the whole of it.
+        For OpenAI and Anthropic calls, `gateway` does this for you.
 
-        Nothing is asked for before the block begins. A task that names a service and an estimate
-        comes with its money set aside: for this service, a block without an estimate uses that, and
-        one with an estimate takes its place. Either way the money is not set aside twice, and one
-        block gets it. An estimate that is refused leaves it to the next block.
-
-        Without any of these, what is set aside is what such calls of this service have cost, as the
-        API knows it; entering is refused, with the code `no_estimate`, where it does not know it.
+        A task with a service and an estimate is claimed with a hold. The first block on that
+        service uses the hold, or replaces it if the block has its own estimate. With no hold and no
+        estimate, the API reserves the service's recent cost per call, or refuses with
+        `no_estimate`.
 
         Args:
-            service_id: the service's name or id; None for the service of the task.
-            estimate: US dollars to set aside: as much as the call can cost, unless `most` says
-                that. A float is rounded up to a millionth, as it is only an estimate.
-            units: instead of an estimate, what the call can use at most, such as the tokens that go
-                in and the limit that it sets for those that come out, at the service's prices.
-            most: the same beside an estimate of what is likely. That is held, and what `most` costs
-                counts as spent when this program dies before it can say what the call cost.
-            task: the task the money is for; None for the task in hand, where a handler is running,
-                and `NO_TASK` for none.
-            idempotency_key: names this spending, so that repeating it finds what an earlier block
-                set aside and did not begin with, such as one of a process that died meanwhile.
-                Where a call may have gone out, another hold is made: each call is paid for. Lost
-                answers are asked for again in any case.
-            ttl: seconds until the hold ends by itself, rounded up, at most 30 days; None for 10
-                minutes. From then on what is held counts as spent, until the real cost is settled.
-            ask: with True, a refused task waits for budget and people are asked. With False it
-                stays with this agent, which may try a smaller amount.
+            service_id: the service's name or id; None for the task's service.
+            estimate: dollars to reserve. A float is rounded up to a millionth.
+            units: instead of `estimate`, the maximum usage, such as `{"input_token": 4000,
+                "output_token": 1000}`.
+            most: the maximum usage, beside a lower `estimate`. The estimate is reserved, and the
+                maximum is charged if the process dies before settling.
+            task: the task to bill; None for the running handler's task, `NO_TASK` for none.
+            idempotency_key: reuses a hold that an earlier block reserved but did not use. If its
+                call may have been sent, a new hold is reserved.
+            ttl: seconds until the hold expires, up to 30 days; None for 10 minutes. An expired hold
+                counts as spent until it is settled.
+            ask: with True, a task that is over budget waits for approval. With False it keeps
+                running and can try a smaller amount.
 
         Raises:
-            RuntimeError: no task is named, and this thread or process knows of none while this
-                agent consumes: the cost would be missing from its task.
-            TypeError, ValueError: `estimate` is not a number.
-            ValueError: both `estimate` and `units` are given, or `most` without an estimate; or no
-                service is named. On entering: neither is given, and the API estimates nothing yet.
+            RuntimeError: the agent is running, but this thread or process has no current task.
+            TypeError, ValueError: an argument is invalid, both `estimate` and `units` are given,
+                `most` lacks an estimate, or there is no service.
         """
         if estimate is not None and units is not None:
             raise ValueError("estimate or units must be given, not both")
         if most is not None and estimate is None:
-            raise ValueError("most must be given with an estimate: units alone are held")
+            raise ValueError(
+                "most must be given with an estimate; to reserve by usage, pass units alone"
+            )
         arguments.idempotency_key("idempotency_key", idempotency_key)
         if ttl is not None:
             arguments.seconds("ttl", ttl)
         paid_for = self._paid_for(task)
         service_id = service_id or (paid_for.service_id if paid_for else None)
         if service_id is None:
-            raise ValueError("service_id must be given: there is no task that names one")
+            raise ValueError("service_id must be given, because the task has no service")
         service_id = self._as_in_task(service_id, paid_for)
         named = paid_for or NO_TASK
         reserve: Callable[..., Hold] | None = None
@@ -148,8 +141,8 @@ class Money(Calls):
             if "estimate_usd" not in refusal.field_errors:
                 raise
             raise ValueError(
-                "estimate or units must be given: no task has money set aside for this service, "
-                "and the API estimates nothing yet"
+                "estimate or units must be given: the task has no hold for this service, and the "
+                "API has no default estimate"
             ) from refusal
 
     def _paid_for(self, task: Task | NoTask | None) -> Task | None:
@@ -183,34 +176,28 @@ class Money(Calls):
         ask: bool = True,
         dispatched: bool = True,
     ) -> Hold:
-        """Set money aside, to be settled or released by hand. `spend` does both.
+        """Reserve money, to settle or release it yourself. `spend` does both for you.
 
-        The call counts as one that goes out: when the hold's time is up and nobody has settled or
-        released it, what is held counts as spent. With `dispatched` False it does so from
-        `mark_dispatched` on.
+        A dispatched hold that expires unsettled counts as spent.
 
         Args:
             service_id: the service's name or id.
-            estimate_usd: US dollars, exact. A float is refused. Without it and `units`, what such
-                calls have cost is set aside.
-            units: instead of dollars, what the call can use at most, at the service's prices.
-                Beside dollars, which are held then, what that costs counts as spent when nobody
-                says what the call cost.
+            estimate_usd: dollars to reserve; a float is refused. Without it and `units`, the
+                service's recent cost per call.
+            units: the maximum usage. Beside `estimate_usd` it is what `most` is to `spend`.
             task: as for `spend`.
-            idempotency_key: asking twice with one key holds once.
-            ttl: seconds until the hold ends by itself, rounded up, at most 30 days; None for 10
-                minutes.
+            idempotency_key: two calls with the same key reserve once.
+            ttl: seconds until the hold expires, up to 30 days; None for 10 minutes.
             ask: as for `spend`.
-            dispatched: whether the call can go out at once.
+            dispatched: False if the call is not sent until `mark_dispatched`.
 
         Raises:
-            BudgetRefused: a limit that applies has no room, or a unit has no price. With
-                `task_status` the task waits for budget, and is no longer this agent's.
+            BudgetRefused: it is over budget, or a unit has no price. If `task_status` is set, the
+                task's lease has ended.
             Conflict: the key was used for another reservation.
-            Forbidden, LeaseLost: the task is not, or no longer, this agent's.
-            NotFound: there is no such service.
+            Forbidden, LeaseLost: this agent is not running the task.
+            NotFound: the service does not exist.
             RuntimeError: as for `spend`.
-            TypeError, ValueError: `estimate_usd` is a float, or not a number.
         """
         paid_for = self._paid_for_now(task)
         body = {
@@ -252,22 +239,21 @@ class Money(Calls):
         *,
         usage: Usage | None = None,
     ) -> Settlement:
-        """Replace a hold by what was really spent, above the hold as well, and after its end.
+        """Replace a hold by the actual cost, even above the hold or after it expired.
 
-        Settling again with the same cost changes nothing and is answered the same.
+        Settling again at the same cost has no effect.
 
         Args:
             hold_id: from `reserve`, or a task's `hold_id`.
-            amount_usd: US dollars, exact, with at most six decimals. A float is refused.
-            usage: instead of dollars, what was used, at the prices that were in force when the hold
-                was made.
+            amount_usd: dollars, with up to six decimals. A float is refused.
+            usage: instead of dollars, the usage; see `Spend.settle`.
 
         Raises:
-            Conflict: it was settled with another cost.
-            Forbidden, NotFound: another agent's hold, or none.
-            InvalidArgument: a unit has no price, or no call can have cost so much.
-            TypeError, ValueError: `amount_usd` is a float, or not a number.
-            ValueError: not exactly one of `amount_usd` and `usage` is given.
+            Conflict: the hold was settled at another cost.
+            Forbidden, NotFound: the hold is another agent's or does not exist.
+            InvalidArgument: a unit has no price, or the cost is implausibly high.
+            TypeError, ValueError: the amount is invalid, or not exactly one of `amount_usd` and
+                `usage` is given.
         """
         return self._settle(hold_id, amount_usd, usage)
 
@@ -291,9 +277,9 @@ class Money(Calls):
         return at_known_prices(send, usage)
 
     def settle_later(self, hold_id: str, cost: Cost) -> None:
-        """Settle a hold as soon as the API answers again, in the background.
+        """Settle a hold in the background once the API responds again.
 
-        Until the client closes: then it is tried once more, and is an error in the log.
+        Closing the client makes one last attempt and logs an error if it fails.
         """
         self._late_settlements.add(hold_id, cost)
 
@@ -302,25 +288,22 @@ class Money(Calls):
         self._settle(hold_id, cost[0], cost[1], patience)
 
     def release(self, hold_id: str) -> bool:
-        """Give the money of a hold back.
-
-        Return False when it was settled or released before, or has expired.
+        """Release a hold. Return False if it was already settled, released or expired.
 
         Raises:
-            Forbidden, NotFound: another agent's hold, or none.
+            Forbidden, NotFound: the hold is another agent's or does not exist.
         """
         return bool(self._call("POST", _charge_path(hold_id, "release"), {}, read=_released))
 
     def release_unused(self, hold_id: str) -> bool | None:
-        """Give the money of a hold back, unless a call went out with it.
+        """Release a hold unless it was dispatched.
 
         Returns:
-            True when it was given back; False when a call went out with it, or it is over; None
-            when the API does not know of this yet.
+            Whether it was released; None if the API is too old.
 
         Raises:
-            BudgetRefused: people stopped or paused what it is for.
-            Forbidden, NotFound: another agent's hold, or none.
+            BudgetRefused: a stop or pause applies.
+            Forbidden, NotFound: the hold is another agent's or does not exist.
         """
         try:
             path = _charge_path(hold_id, "release")
@@ -333,24 +316,20 @@ class Money(Calls):
     def mark_dispatched(
         self, hold_id: str, task: Task | None = None, *, key: str | None = None
     ) -> bool | None:
-        """Say that the call which a task's hold is for goes out now. A `spend` block does so.
-
-        From then on the end of the hold's time does not give the money back: without a settlement,
-        what is held counts as spent.
+        """Record that a hold's call is being sent, so that the hold counts as spent if it expires.
 
         Args:
             hold_id: a task's `hold_id`.
-            task: whose lease must be the current one; None for no such condition.
-            key: names the call, which must be the first that goes out with this hold; None for no
-                such condition.
+            task: if given, its lease must be current.
+            key: if given, identifies the call, which must be the first to use this hold.
 
         Returns:
-            True when it is so, or was already; False when the hold is over, or another call's, and
-            the call must not be made with it; None when the API does not know of this yet.
+            True if the call may be sent; False if the hold has ended or belongs to another call;
+                None if the API is too old.
 
         Raises:
-            Forbidden, NotFound: another agent's hold, or none.
-            LeaseLost: the task is no longer this agent's.
+            Forbidden, NotFound: the hold is another agent's or does not exist.
+            LeaseLost: the task's lease was lost.
         """
         body: dict[str, Any] = {"lease_token": task.lease_token if task else None}
         headers = None
@@ -375,35 +354,31 @@ class Money(Calls):
         ttl: float | None = None,
         key: str | None = None,
     ) -> Hold | None:
-        """Set more aside under an open hold, and let it last longer.
-
-        Refused, it stays as it is.
+        """Increase an open hold and extend its lifetime. A refusal leaves it unchanged.
 
         Args:
             hold_id: from `reserve`, or a task's `hold_id`.
-            more_usd: US dollars, beside those that are held. A float is rounded up to a millionth.
-            usage: instead of dollars, what more is going to be used, at the prices that were in
-                force when the hold was made.
-            most: beside `more_usd`, which may be 0, what more the call can use at most. For a
-                task's `hold_id` whose call did not go out yet: all that it can use.
-            ttl: for how many seconds from now it lasts at least, rounded up; None for 10 minutes.
-                With only this it holds no more, and lasts longer.
-            key: names this extension, so that asking again widens once; None for a new one.
+            more_usd: additional dollars. A float is rounded up to a millionth.
+            usage: instead of dollars, additional usage at the hold's prices.
+            most: beside `more_usd`, which can be 0, the additional maximum usage. For a task's hold
+                that is not dispatched yet, the total maximum.
+            ttl: its minimum remaining lifetime in seconds; None for 10 minutes.
+            key: an idempotency key; None for a new one.
 
         Returns:
-            The hold as it is now; None when the API does not know of this yet: what is settled
-            above the hold is charged all the same.
+            The updated hold; None if the API is too old.
 
         Raises:
-            BudgetRefused: there is no room for more; or the hold cannot be widened, with code
-                `hold_over` or `reserve_anew`.
-            Forbidden, NotFound: another agent's hold, or none.
-            ValueError: nothing is given, both `more_usd` and `usage`, or `most` without dollars.
+            BudgetRefused: it is over budget, or the hold cannot grow (`hold_over`, `reserve_anew`).
+            Forbidden, NotFound: the hold is another agent's or does not exist.
+            ValueError: nothing is given, both `more_usd` and `usage`, or `most` without `more_usd`.
         """
         if more_usd is not None and usage is not None:
             raise ValueError("more_usd or usage must be given, not both")
         if most is not None and more_usd is None:
-            raise ValueError("most must be given with more_usd: usage alone is held")
+            raise ValueError(
+                "most must be given with more_usd; to reserve by usage, pass usage alone"
+            )
         usage = usage if most is None else most
         if more_usd is None and usage is None and ttl is None:
             raise ValueError("more_usd, usage or ttl must be given")
@@ -431,25 +406,24 @@ class Money(Calls):
         until: datetime | None = None,
         reason: str | None = None,
     ) -> datetime | None:
-        """Have a service left alone for a while, by all agents: its provider asked for that.
+        """Defer a rate-limited service for all agents: no claims and no holds until the time is up.
 
-        Until then no task of the service is handed out, and no money for it is set aside. It ends
-        by itself. Within a block there is `Spend.defer_from`, which reads the provider's answer.
+        An agent can only lengthen a deferral. `Spend.defer_from` reads the time from a response.
 
         Args:
-            service_id: one that a task in hand is for, or of which this agent holds money.
-            seconds: for how long from now, rounded up. An agent only makes it longer.
-            until: instead of that, until when; a time with a zone.
-            reason: why, for people.
+            service_id: the name or id of a service for which this agent has a task or a hold.
+            seconds: the duration.
+            until: instead of `seconds`, the end, with a time zone.
+            reason: shown to users.
 
         Returns:
-            Until when; None when it ended, or the API does not know of this yet.
+            The end of the deferral; None if it has ended or the API is too old.
 
         Raises:
-            Forbidden: this agent does not work with the service.
-            InvalidArgument: for longer than devart is set up to.
-            NotFound: there is no such service.
-            TypeError, ValueError: not exactly one of `seconds` and `until` is given, or it is none.
+            Forbidden: this agent does not use the service.
+            InvalidArgument: the duration is above the configured maximum.
+            NotFound: the service does not exist.
+            TypeError, ValueError: not exactly one valid `seconds` or `until` is given.
         """
         if (seconds is None) == (until is None):
             raise ValueError("seconds or until must be given, and only one of them")
@@ -477,31 +451,26 @@ class Money(Calls):
         *,
         spent: bool = True,
     ) -> Charge:
-        """Charge a service for something that this agent used.
+        """Record money that was already spent. To check the budget first, use `spend`.
 
-        That money is gone, so no limit refuses it, also when the task is over or lost by now; what
-        crosses a limit suspends the service. Money that is still to be spent is for `spend`, which
-        asks before.
+        No budget refuses the charge, even after the task has ended. A charge that exceeds the
+        budget suspends the service.
 
         Args:
             service_id: the service's name or id.
-            amount_usd: US dollars, exact, with at most six decimals. A float is refused: it is not
-                exact.
-            task: the task the money was spent for, as for `spend`. Where nobody knows, it is
-                charged for none, with a warning in the log.
-            idempotency_key: charging twice with one key charges once. By default each call has its
-                own key, so that a lost answer can be retried; pass one to make your own repetitions
-                safe as well.
-            spent: whether it is. With False it is about to be, at a price that is known: that is
-                refused where there is no room for it, and a substitute may be charged.
+            amount_usd: dollars, with up to six decimals. A float is refused.
+            task: as for `spend`. Without a current task it is billed to none, with a warning.
+            idempotency_key: two calls with the same key charge once; None for a new key.
+            spent: False if the money is about to be spent at a known price. Then the budget can
+                refuse it, or a fallback can be charged.
 
         Raises:
-            BudgetRefused: the budget does not admit what is not `spent` yet; `remaining_usd` says
-                what it would admit.
-            Forbidden: `task` never was this agent's, or is not now and the money is not `spent`.
-            InvalidArgument: no call can have cost so much.
-            NotFound: there is no such service.
-            TypeError, ValueError: `amount_usd` is a float, or not a number.
+            BudgetRefused: `spent` is False and the charge is over budget.
+            Forbidden: this agent never ran the task, or `spent` is False and it is not running it
+                now.
+            InvalidArgument: the amount is implausibly high.
+            NotFound: the service does not exist.
+            TypeError, ValueError: the amount is invalid.
         """
         paid_for = self._charged_for(task, service_id, spent=arguments.flag("spent", spent))
         key = arguments.idempotency_key("idempotency_key", idempotency_key) or str(uuid.uuid4())
@@ -527,7 +496,7 @@ class Money(Calls):
         except RuntimeError as problem:
             if not spent:
                 raise
-            _log.warning("what was spent of %s is charged for no task: %s", service_id, problem)
+            _log.warning("charged service %s without a task: %s", service_id, problem)
             return None
 
     def _charge(self, service_id: str, body: dict[str, Any]) -> Charge:
@@ -540,7 +509,7 @@ class Money(Calls):
         return self._charge(service_id, {name: body[name] for name in body if name != "spent"})
 
     def task(self, task_id: str) -> TaskRecord:
-        """Look at a task; see `Client.task`."""
+        """Read a task; see `Client.task`."""
         raise NotImplementedError
 
     def _works(self) -> bool:

@@ -43,48 +43,33 @@ _MAX_DEFER_SECONDS = 86_400.0
 
 
 class Spend:
-    """A block in which money is spent. Made by `Client.spend`.
+    """A block that reserves money before a paid call and settles it afterwards.
 
     ::
 
-        with client.spend(service_id, estimate="0.05") as spend:
-            answer = call_the_model()
-            used = {"input_token": answer.input_tokens, "output_token": answer.output_tokens}
-            spend.settle(usage=used)
+        with sdk.spend("gpt", estimate="0.05") as spend:
+            response = client.chat.completions.create(model="...", messages=messages)
+            spend.settle(usage=response.usage)
 
-    - Entering sets the money aside, or raises `BudgetRefused`: then nothing was held, and the block
-      does not run. From here on the call counts as one that goes out: should this program die, what
-      is held counts as spent.
-    - `settle` records what it really cost, more than was held as well. Call it as soon as that is
-      known.
-    - A block that ends without `settle` is settled at what was held, or at the most that it can
-      have cost where `most` said that, with a warning in the log, however it ends: by an exception,
-      by being cancelled, or as a generator that nobody reads to its end. A call may have gone out
-      and be billed, and nobody said that it was less. So is a block whose `settle` was refused.
-    - `release` says that nothing was spent, such as by a call that the provider refused; so does a
-      settlement of 0.
-    - `extend` sets more aside, when work takes more than was thought.
-    - `defer_from` has a provider left alone that asked for that.
-    - Lost answers are asked for again; nothing is held or charged twice. What cannot be settled
-      because the API is away for long is an error in the log with all that is needed to settle it
-      by hand, and is tried again in the background until the client closes. Meanwhile the hold ends
-      by itself, what it held counts as spent, and the late settlement replaces that.
+    - Entering reserves the money or raises `BudgetRefused`. From then on the hold counts as spent
+      if the process dies.
+    - `settle` records the actual cost, even above the hold. Call it right after the paid call.
+    - An HTTP 4xx error raised in the block releases the hold, unless the block has settled or
+      extended it. `release` does the same explicitly.
+    - Any other end without `settle` charges the full hold (or `most`) and logs a warning, because
+      the call may have been billed.
+    - If the service is over budget and has a fallback, the fallback is billed. Read `service_id`
+      and call that one.
+    - If the API is unreachable, the settlement is logged and retried in the background until the
+      client closes. Nothing is charged twice.
 
-    In a coroutine use `async with` and `await spend.settle_async(...)`, which do not block the
-    event loop. Each runs to its end in a thread, also when the coroutine is cancelled meanwhile;
-    what was set aside for one that was cancelled before its block is given back there.
+    In a coroutine, use `async with` and the `_async` methods. They finish even if cancelled.
 
     Attributes:
-        service_id: the service that was asked for; within the block the one that is billed, a
-            substitute maybe.
-        delegated_from: the service that was asked for, when a substitute is billed.
-        reason: why a substitute is billed.
         hold_id: the hold; None before the block.
-        held_usd: US dollars set aside; None before the block, and for money that came with the
-            task.
-        most_usd: US dollars that the call can come to, where that is more.
-        remaining_usd: US dollars left of the tightest limit; None when nothing limits or before it
-            is known.
+        held_usd: dollars reserved; None before the block and for a hold that came with the task.
+        most_usd: the call's maximum cost, if above `held_usd`.
+        remaining_usd: dollars left in the tightest budget, if there is one.
     """
 
     def __init__(
@@ -138,7 +123,7 @@ class Spend:
 
     def __enter__(self) -> Spend:
         if self.hold_id is not None:
-            raise RuntimeError("a spend is one block: make another")
+            raise RuntimeError("a Spend can be entered only once: call spend() again")
         with ExitStack() as connections:
             # For the length of the block: a client that is closed meanwhile must hear what it cost.
             connections.enter_context(self._in_use())
@@ -168,21 +153,21 @@ class Spend:
     def settle(
         self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> Settlement:
-        """Record what was spent: the truth, above what was held as well.
-
-        Settling again with the same cost changes nothing and is answered the same.
+        """Record the actual cost, even above the hold. Repeating it has no effect.
 
         Args:
-            amount: US dollars, exact, with at most six decimals. A float is refused.
-            usage: instead of dollars, what was used, at the prices that were in force when the
-                block began.
+            amount: dollars, with up to six decimals. A float is refused.
+            usage: instead of dollars, `response.usage` of the `openai` or `anthropic` package, or
+                quantities by unit. It is priced as of the start of the block. A response's cached
+                and reasoning tokens are billed as input and output unless they have their own
+                prices.
 
         Raises:
-            Conflict: it was settled with another cost.
+            Conflict: the hold was settled at another cost.
             InvalidArgument: a unit has no price, or an amount is negative.
-            RuntimeError: the block has not begun.
-            TypeError, ValueError: `amount` is a float, or not a number.
-            ValueError: not exactly one of `amount` and `usage` is given.
+            RuntimeError: the block has not started.
+            TypeError, ValueError: the amount is invalid, or not exactly one of `amount` and `usage`
+                is given.
         """
         hold_id = self._held_hold()
         return self._settle(hold_id, self._told(amount, usage))
@@ -190,10 +175,7 @@ class Spend:
     def settle_async(
         self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> Coroutine[Any, Any, Settlement]:
-        """Do as `settle`, without blocking the event loop; to be awaited.
-
-        The cost counts from the call on, whether the awaiting is cancelled or never begins.
-        """
+        """Async `settle`. The cost is recorded even if the coroutine is cancelled."""
         hold_id = self._held_hold()
         cost = self._told(amount, usage)
         return self._in_thread(partial(self._settle, hold_id, cost))
@@ -204,32 +186,25 @@ class Spend:
         amount: Decimal | int | str | None = None,
         usage: Usage | None = None,
     ) -> Settlement:
-        """Record what was spent by another call than `settle`'s, which does more at once.
-
-        `Step.save` does so. `settle` takes the hold and the cost; for the rest see `settle`.
-        """
+        """Settle through another function that takes the hold and the cost, as `Step.save` does."""
         hold_id = self._held_hold()
         return self._settle(hold_id, self._told(amount, usage), settle)
 
     def tell(
         self, amount: Decimal | int | str | None = None, *, usage: Usage | None = None
     ) -> None:
-        """Note what was spent: the end of the block settles it, unless something does before."""
+        """Note the cost now, and settle it at the end of the block."""
         self._held_hold()
         self._told(amount, usage)
 
     def release(self) -> bool:
-        """Say that nothing was spent, and give the money back.
-
-        Such as when the provider refused the call, or none was made. A cost that was told by
-        `settle` counts all the same.
+        """Release the hold because nothing was spent. A cost given to `settle` still counts.
 
         Returns:
-            Whether money was given back; False when it was settled or released before, or its cost
-            was told.
+            False if the hold was already settled or released.
 
         Raises:
-            RuntimeError: the block has not begun.
+            RuntimeError: the block has not started.
         """
         hold_id = self._held_hold()
         self._unspent = True
@@ -241,10 +216,7 @@ class Spend:
         return given_back
 
     def release_async(self) -> Coroutine[Any, Any, bool]:
-        """Do as `release`, without blocking the event loop; to be awaited.
-
-        Nothing was spent from the call on, whether the awaiting is cancelled or never begins.
-        """
+        """Async `release`. The hold is released even if the coroutine is cancelled."""
         self._held_hold()
         self._unspent = True
         return self._in_thread(self.release)
@@ -256,21 +228,20 @@ class Spend:
         usage: Units | None = None,
         ttl: float | None = None,
     ) -> bool:
-        """Set more aside, and let the hold last longer: for a stream, or for the next call.
+        """Reserve more money or time, for a long stream or another call.
 
         Args:
-            more_usd: US dollars, beside those that are held. A float is rounded up to a millionth.
-            usage: instead of dollars, what more is going to be used.
-            ttl: for how many seconds from now it lasts at least; None for 10 minutes.
+            more_usd: additional dollars. A float is rounded up to a millionth.
+            usage: instead of dollars, additional usage.
+            ttl: the hold's minimum remaining lifetime in seconds; None for 10 minutes.
 
         Returns:
-            Whether it was extended; False when the API does not know of this yet. What is settled
-            above the hold is charged all the same.
+            False if the API is too old to extend holds.
 
         Raises:
-            BudgetRefused: there is no room for more. The hold stays as it is; end the work here.
-            RuntimeError: the block has not begun.
-            Unavailable: there was no answer. Asked for the same again, it is not extended twice.
+            BudgetRefused: it is over budget. The hold is unchanged; stop the work.
+            RuntimeError: the block has not started.
+            Unavailable: no response arrived. Repeating the same call extends only once.
             ValueError: nothing is given, or both `more_usd` and `usage`.
         """
         hold_id = self._held_hold()
@@ -297,7 +268,7 @@ class Spend:
         usage: Units | None = None,
         ttl: float | None = None,
     ) -> bool:
-        """Do as `extend`, without blocking the event loop."""
+        """Async `extend`."""
         return await self._in_thread(partial(self.extend, more_usd, usage=usage, ttl=ttl))
 
     def defer(
@@ -307,10 +278,7 @@ class Spend:
         until: datetime | None = None,
         reason: str | None = None,
     ) -> datetime | None:
-        """Have the service that is billed left alone for a while, by all agents.
-
-        See `Client.defer`.
-        """
+        """Defer the billed service for all agents; see `Client.defer`."""
         return self._money.defer(self._service_id, seconds, until=until, reason=reason)
 
     async def defer_async(
@@ -320,30 +288,27 @@ class Spend:
         until: datetime | None = None,
         reason: str | None = None,
     ) -> datetime | None:
-        """Do as `defer`, without blocking the event loop."""
+        """Async `defer`."""
         return await self._in_thread(partial(self.defer, seconds, until=until, reason=reason))
 
     def defer_from(self, refused: object, reason: str | None = None) -> bool:
-        """Have the service left alone for as long as its provider asks for.
+        """Defer the service for as long as the provider's Retry-After header asks.
 
         ::
 
             except openai.RateLimitError as error:
                 spend.defer_from(error)
-                spend.release()
                 raise
 
-        Whatever goes wrong here is a line in the log: the provider's refusal is what counts.
+        A failure to defer is logged, not raised.
 
         Args:
-            refused: the provider's response, or the exception that its client raised: a status of
-                429, 503 or 529, with Retry-After in seconds or as a date, or with retry-after-ms.
-                httpx, requests, aiohttp, urllib, botocore and the SDKs of OpenAI and Anthropic
-                give one.
-            reason: why, for people; None for the provider's words.
+            refused: a 429, 503 or 529 response, or its exception, from openai, anthropic, httpx,
+                requests, aiohttp, urllib or botocore.
+            reason: shown to users; None for the provider's message.
 
         Returns:
-            Whether the service is left alone; False when the provider did not ask for it as well.
+            Whether the service was deferred.
         """
         seconds = seconds_to_wait(refused)
         if seconds is None:
@@ -357,7 +322,7 @@ class Spend:
         return until is not None
 
     async def defer_from_async(self, refused: object, reason: str | None = None) -> bool:
-        """Do as `defer_from`, without blocking the event loop."""
+        """Async `defer_from`."""
         return await self._in_thread(partial(self.defer_from, refused, reason))
 
     def _note(self, hold: Hold) -> None:
@@ -374,7 +339,7 @@ class Spend:
 
     def _held_hold(self) -> str:
         if self.hold_id is None:
-            raise RuntimeError("nothing is set aside: settle within the block")
+            raise RuntimeError("nothing is reserved yet: call this inside the `with` block")
         return self.hold_id
 
     def _told(self, amount: Decimal | int | str | None, usage: Usage | None) -> _Cost:
@@ -450,8 +415,8 @@ class Spend:
             self._given_back(hold_id)
         except (DevartError, RuntimeError) as error:  # the latter by a client that is closed
             _log.warning(
-                "hold %s was not given back, although nothing was spent: release it by hand, or "
-                "settle it at 0, or what it holds counts as spent: %s",
+                "could not release hold %s. Release it manually or settle it at 0, or it counts "
+                "as spent: %s",
                 hold_id,
                 error,
             )
@@ -467,18 +432,14 @@ class Spend:
         except (DevartError, ValueError, RuntimeError) as error:
             self._settle_later(hold_id, cost, error)
         else:
-            _log.warning(
-                "hold %s was settled at the end of its block, not in it: amount %s, usage %s",
-                hold_id,
-                *cost,
-            )
+            _log_late_settlement(hold_id, cost, reported=cost is self._cost)
 
     def _settle_later(self, hold_id: str, cost: _Cost | None, error: Exception) -> None:
         is_kept = cost not in (None, (None, None)) and isinstance(error, (Unavailable, ServerError))
         _log.error(
-            "hold %s was not settled, %s (amount, usage: %s): %s",
+            "could not settle hold %s, %s (amount, usage: %s): %s",
             hold_id,
-            "it is tried again until the client closes" if is_kept else "do it by hand",
+            "retrying until the client closes" if is_kept else "settle it manually",
             cost,
             error,
         )
@@ -490,17 +451,17 @@ class Spend:
         try:
             self._money.settle(hold_id, cost[0], usage=cost[1])
         except (InvalidArgument, TypeError, ValueError) as error:
-            _log.warning("hold %s cannot be settled as it was told: %s", hold_id, error)
+            _log.warning("could not settle hold %s at the reported cost: %s", hold_id, error)
             return False
         return True
 
     def _tell_of_conflict(self, hold_id: str, cost: _Cost | None, conflict: Conflict) -> None:
         if self._cost is None:
-            _log.info("hold %s is settled: %s", hold_id, conflict)
+            _log.info("hold %s was already settled: %s", hold_id, conflict)
             return
         _log.error(
-            "hold %s was settled at another cost than this block told, have it corrected (amount, "
-            "usage: %s): %s",
+            "hold %s was already settled at a different cost. Ask an admin to correct it "
+            "(amount, usage: %s): %s",
             hold_id,
             cost,
             conflict,
@@ -519,5 +480,17 @@ class Spend:
         return max(known, default=None)
 
 
+def _log_late_settlement(hold_id: str, cost: _Cost, *, reported: bool) -> None:
+    if reported:
+        _log.warning("settled hold %s at the end of its block: amount %s, usage %s", hold_id, *cost)
+        return
+    _log.warning(
+        "Charged the full estimate ($%s) of hold %s because settle() was not called or failed. "
+        "Call release() if nothing was spent.",
+        f"{(cost[0] or Decimal(0)).normalize():f}",
+        hold_id,
+    )
+
+
 def _words_of(refused: object) -> str:
-    return one_line(f"asked for by its provider: {text_of(refused)}")
+    return one_line(f"rate-limited by the provider: {text_of(refused)}")

@@ -105,7 +105,7 @@ class Entry:
                 dispatched=False,
             )
         except DevartError as error:
-            _log.warning("task %s has no money of its own any more: %s", task.id, error)
+            _log.warning("could not reserve the estimate of task %s again: %s", task.id, error)
         else:
             task.put_hold_back(hold.hold_id)
 
@@ -118,9 +118,7 @@ class Entry:
         if claimed is not None:
             return self._enter_with(claimed)
         if self._reserve_money is None:
-            raise RuntimeError(
-                "another block has the money that came with the task: give an estimate"
-            )
+            raise RuntimeError("another spend block already uses the task's hold: pass an estimate")
         return self._reserved()
 
     def _enter_with(self, claimed: str) -> tuple[str, Hold | None]:
@@ -128,7 +126,7 @@ class Entry:
             if self._begins_with(claimed):
                 return claimed, None
             raise Conflict(
-                "the money that came with the task is over, or another process's: give an estimate",
+                "the task's hold has ended or is used by another process: pass an estimate",
                 code="hold_over",
             )
         try:
@@ -154,11 +152,14 @@ class Entry:
         except Conflict as conflict:
             if conflict.code != "duplicate":
                 raise
-            _log.info("this key is another reservation's, and the block has a hold of its own")
+            _log.info("the idempotency key belongs to another reservation, reserving a new hold")
             return None
         if self.money.mark_dispatched(hold.hold_id, key=str(uuid.uuid4())) is not False:
             return hold
-        _log.info("hold %s of this key is over or in use: another is made", hold.hold_id)
+        _log.info(
+            "hold %s of this idempotency key has ended or is in use, reserving a new one",
+            hold.hold_id,
+        )
         return None
 
     def _begins_with(self, claimed: str) -> bool:
@@ -179,8 +180,7 @@ class Entry:
                 self.money.release(claimed)
         except DevartError as error:
             _log.warning(
-                "hold %s was not given back: release it by hand, or what it holds may count as "
-                "spent: %s",
+                "could not release hold %s. Release it manually, or it may count as spent: %s",
                 claimed,
                 error,
             )
@@ -222,7 +222,7 @@ class Entry:
                 return None
             return usd_of_claim(self.money, self.task, self._claimed)
         except DevartError as error:
-            _log.info("it is not known what came with the task: %s", error)
+            _log.info("could not read the amount of the task's hold: %s", error)
             return None
 
     def _asked_for(self, claimed: str, refusal: BudgetRefused) -> tuple[str, Hold]:

@@ -39,14 +39,13 @@ _BEGINNING = frozenset({"REQUESTED", "PROVISIONING"})
 
 @dataclass(frozen=True)
 class CommandResult:
-    """What came of a command.
+    """The result of a command in a sandbox.
 
     Attributes:
-        exit_code: 0 when it went well; 128 and more when a signal ended it; None when its time was
-            up.
-        stdout: what it wrote, as text; other bytes than UTF-8 are replaced.
-        stderr: the same of its errors.
-        truncated: whether it wrote more than is here, 1 MiB of each.
+        exit_code: 0 on success, 128 or more after a signal, None after a timeout.
+        stdout: its output, with invalid UTF-8 replaced.
+        stderr: its error output, likewise.
+        truncated: whether either was cut at 1 MiB.
     """
 
     exit_code: int | None
@@ -56,7 +55,7 @@ class CommandResult:
 
     @property
     def ok(self) -> bool:
-        """Whether it went well."""
+        """Whether the exit code is 0."""
         return self.exit_code == 0
 
     @classmethod
@@ -71,7 +70,7 @@ class CommandResult:
 
 
 class Sandbox:
-    """A place of its own for programs that are not trusted. Made by `Client.sandbox`.
+    """An isolated environment for untrusted code. Created by `Client.sandbox`.
 
     ::
 
@@ -81,19 +80,18 @@ class Sandbox:
             if not result.ok:
                 raise TaskFailed(result.stderr)
 
-    - Entering asks for it and waits until it runs. Leaving ends it, and nothing in it is kept.
-    - It ends as well when its time is up, when the lease of its task is lost, and when its agent is
-      taken out of service: then its calls raise `Conflict` or `NotFound`.
-    - When people stop or pause the work, or its budget is spent, it is suspended: calls raise
-      `Conflict`, its files are kept, and it goes on with the work or the money.
+    - Entering starts the sandbox. Leaving deletes it and its files.
+    - It also ends when it expires, its task's lease is lost or its agent is deactivated. Calls then
+      raise `Conflict` or `NotFound`.
+    - A stop, a pause or an exhausted budget suspends it: calls raise `Conflict`, and its files
+      stay.
 
-    In a coroutine use `async with`, and `await box.run_async(...)`, `read_async`, `write_async`
-    and `extend_async`, which do not block the event loop.
+    In a coroutine, use `async with` and the `_async` methods.
 
     Attributes:
         id: its UUID; None before the block.
-        runner: what makes it run: `kubernetes`; or `local`, which isolates less.
-        expires_at: when it ends by itself.
+        runner: `kubernetes`, or `local`, which isolates less.
+        expires_at: when it expires.
     """
 
     def __init__(
@@ -113,7 +111,7 @@ class Sandbox:
 
     def __enter__(self) -> Sandbox:
         if self.id is not None:
-            raise RuntimeError("a sandbox is one block: make another")
+            raise RuntimeError("a Sandbox can be entered only once: call sandbox() again")
         self.id = self._request()
         try:
             self._wait_until_it_runs()
@@ -135,22 +133,17 @@ class Sandbox:
     def run(
         self, command: Iterable[str], *, stdin: str | None = None, timeout: float = 60.0
     ) -> CommandResult:
-        """Run a command, and return what came of it, also when it failed.
-
-        It is begun once at most: should the answer be lost, this raises `Unavailable`, and whether
-        the command ran is not known.
+        """Run a command and return its result, also if it fails. It is never retried.
 
         Args:
-            command: the program and its arguments. No shell reads them: for one, give
-                `["sh", "-c", "..."]`.
-            stdin: what it reads; for bytes that are no text, `write` a file.
-            timeout: for how many seconds it may run, up to 3,600. Then it is ended.
+            command: the program and its arguments. For a shell, pass `["sh", "-c", "..."]`.
+            stdin: its input. For binary data, `write` a file.
+            timeout: seconds until it is killed, up to 3,600.
 
         Raises:
-            Conflict: the sandbox does not run (any more).
-            NotFound: it is gone.
-            TypeError, ValueError: `command` is no such list, or another argument is none.
-            Unavailable: the answer was lost.
+            Conflict: the sandbox is not running.
+            NotFound: the sandbox no longer exists.
+            Unavailable: the response was lost; the command may or may not have run.
         """
         seconds = arguments.seconds("timeout", timeout, most=_MAX_COMMAND_SECONDS)
         body = {
@@ -166,55 +159,50 @@ class Sandbox:
             if refusal.code != "duplicate":
                 raise
             raise Unavailable(
-                "the answer of a command was lost: whether it ran is not known", code="no_answer"
+                "the command's response was lost; it may or may not have run", code="no_answer"
             ) from refusal
         return cast(CommandResult, answer)
 
     def read(self, path: str | PurePosixPath) -> bytes:
-        """Return what is in a file.
+        """Return the contents of a file, given its absolute path.
 
         Raises:
-            Conflict: as for `run`.
-            NotFound: there is no such file, or the sandbox is gone.
-            IsADirectoryError: it is a folder: read its `archive`.
-            DevartError: `too_large`, more than 256 MiB.
-            tarfile.TarError: the sandbox sent no archive.
-            TypeError, ValueError: `path` is not absolute.
+            Conflict: the sandbox is not running.
+            NotFound: the file or the sandbox does not exist.
+            IsADirectoryError: it is a folder; use `archive`.
+            DevartError: it is larger than 256 MiB (`too_large`).
+            tarfile.TarError: the sandbox sent an invalid archive.
         """
         packed = self.archive(path)
         # Whoever packed it is not trusted: nothing in it may unpack to more than was sent.
         with tarfile.open(fileobj=io.BytesIO(packed), mode="r:") as archive:
             first = archive.next()
             if first is not None and first.size > len(packed):
-                raise tarfile.ReadError(f"{path} is said to be larger than what came of it")
+                raise tarfile.ReadError(f"{path} was truncated in transfer")
             content = None if first is None else archive.extractfile(first)
             if content is None:
-                raise IsADirectoryError(f"{path} is no file: read its archive")
+                raise IsADirectoryError(f"{path} is not a regular file: use archive()")
             return content.read()
 
     def archive(self, path: str | PurePosixPath) -> bytes:
-        """Return a file, or a folder with all that is in it, as an uncompressed tar archive.
+        """Return a file or folder as an uncompressed tar archive. Raises as `read` does.
 
-        A program that is not trusted made it: unpack it with `mode="r:"` and `filter="data"`.
-
-        Raises: as `read`.
+        The archive is untrusted input: extract it with `mode="r:"` and `filter="data"`.
         """
         patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
         found = self._call("GET", self._files(_absolute(path)), None, patience, read=_bytes)
         return cast(bytes, found)
 
     def write(self, path: str | PurePosixPath, content: str | bytes | Path) -> None:
-        """Write a file. Folders above it are made when they are not there.
+        """Write a file, creating its parent folders.
 
         Args:
-            path: where to, absolute.
-            content: what is in it; or a `Path` of this machine: a file, or a folder that is copied
-                with all that is in it.
+            path: its absolute path.
+            content: text, bytes, or the `Path` of a local file or folder to copy.
 
         Raises:
             Conflict, NotFound: as for `run`.
-            OSError: what is to be copied cannot be read.
-            TypeError, ValueError: `path` is not absolute, or there is no such content.
+            OSError: the local path cannot be read.
         """
         target = _absolute(path)
         if not target.name:
@@ -223,12 +211,11 @@ class Sandbox:
         self._call("PUT", self._files(target.parent), _packed(target.name, content), patience)
 
     def extend(self, seconds: float) -> datetime | None:
-        """Let it last for so many seconds more, and return when it ends by itself now.
+        """Extend the sandbox's lifetime by `seconds` and return its new expiry.
 
         Raises:
             Conflict, NotFound: as for `run`.
-            InvalidArgument: that is longer than devart is set up to.
-            TypeError, ValueError: `seconds` is no such number.
+            InvalidArgument: the lifetime is above the configured maximum.
         """
         body = {"seconds": math.ceil(arguments.seconds("seconds", seconds, least=1.0))}
         self._note(self._call("POST", self._path("extend"), body, headers=_key(), read=_state))
@@ -237,21 +224,21 @@ class Sandbox:
     def run_async(
         self, command: Iterable[str], *, stdin: str | None = None, timeout: float = 60.0
     ) -> Coroutine[Any, Any, CommandResult]:
-        """Do as `run`, without blocking the event loop; to be awaited."""
+        """Async `run`."""
         return self._in_thread(partial(self.run, command, stdin=stdin, timeout=timeout))
 
     def read_async(self, path: str | PurePosixPath) -> Coroutine[Any, Any, bytes]:
-        """Do as `read`, without blocking the event loop; to be awaited."""
+        """Async `read`."""
         return self._in_thread(partial(self.read, path))
 
     def write_async(
         self, path: str | PurePosixPath, content: str | bytes | Path
     ) -> Coroutine[Any, Any, None]:
-        """Do as `write`, without blocking the event loop; to be awaited."""
+        """Async `write`."""
         return self._in_thread(partial(self.write, path, content))
 
     def extend_async(self, seconds: float) -> Coroutine[Any, Any, datetime | None]:
-        """Do as `extend`, without blocking the event loop; to be awaited."""
+        """Async `extend`."""
         return self._in_thread(partial(self.extend, seconds))
 
     def _wait_until_it_runs(self) -> None:
@@ -267,9 +254,9 @@ class Sandbox:
                 ended = f"the sandbox is {status}"
                 raise Conflict(f"{ended}: {why}" if why else ended, code="wrong_state")
             if left == 0:
-                why = why or "nothing is known of the reason"
+                why = why or "no reason was reported"
                 raise Unavailable(
-                    f"the sandbox did not run within {self._start_seconds:g} seconds: {why}",
+                    f"the sandbox did not start within {self._start_seconds:g} seconds: {why}",
                     code="not_running",
                 )
 
@@ -285,21 +272,21 @@ class Sandbox:
             self._call("DELETE", self._path(), {}, _LEAVING_PATIENCE)
         except (DevartError, RuntimeError) as error:
             said = (self.id, self.expires_at, error)
-            _log.warning("sandbox %s could not be ended, and ends by itself at %s: %s", *said)
+            _log.warning("could not stop sandbox %s, it expires at %s: %s", *said)
 
     def _files(self, path: PurePosixPath) -> str:
         return f"{self._path('files')}?{urlencode({'path': str(path)})}"
 
     def _path(self, action: str = "") -> str:
         if self.id is None:
-            raise RuntimeError("a sandbox is there within its block only")
+            raise RuntimeError("the sandbox is not running: call this inside the `with` block")
         return f"/api/sandboxes/{self.id}{action and '/'}{action}"
 
 
 def _command(command: Iterable[str]) -> list[str]:
     """Return a program and its arguments. One text alone is refused: nobody splits it."""
     if isinstance(command, (str, bytes)) or not isinstance(command, Iterable):
-        raise TypeError('command must be a list of texts, such as ["sh", "-c", "ls | wc"]')
+        raise TypeError("command must be a list of strings, such as ['sh', '-c', 'ls | wc']")
     parts = [arguments.text("command", os.fspath(part)) for part in command]
     if not parts or not parts[0]:
         raise ValueError("command must name a program")
@@ -326,7 +313,7 @@ def _packed(name: str, content: object) -> bytes:
             archive.addfile(file, io.BytesIO(data))
         else:
             raise TypeError(
-                f"content must be a text, bytes or a Path, not a {type(content).__name__}"
+                f"content must be a str, bytes or a Path, not a {type(content).__name__}"
             )
     return packed.getvalue()
 
@@ -342,5 +329,5 @@ def _state(answer: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _bytes(answer: object) -> bytes:
     if not isinstance(answer, bytes):
-        raise TypeError("it is no archive")
+        raise TypeError("the response is not an archive")
     return answer

@@ -37,7 +37,7 @@ class SandboxRequest:
                 raise
             approval = self.ask(action)
             if not approval.approved:
-                said = approval.note or "people did not approve it"
+                said = approval.note or "the sandbox was not approved"
                 raise Conflict(f"{action}: {said}", code="not_approved") from refusal
         return self._send()
 

@@ -15,7 +15,7 @@ from devart._steps.approvals import Approval, Approvals
 
 
 class Sandboxes(Approvals):
-    """Places for programs that are not trusted. A part of `Client`."""
+    """Sandboxes for untrusted code. A part of `Client`."""
 
     def sandbox(  # noqa: PLR0913 - as many as a sandbox has terms
         self,
@@ -30,37 +30,33 @@ class Sandboxes(Approvals):
         task: Task[Any] | NoTask | None = None,
         start_timeout: float = 300.0,
     ) -> Sandbox:
-        """Make a sandbox for the length of a block.
+        """Create a sandbox for a `with` block; see `Sandbox`.
 
-        See `Sandbox` for the whole of it.
+        For a task with untrusted input (`task.trust`), network access needs approval, and the task
+        waits for it. An argument left as None uses the server's default.
 
         Args:
-            image: what it runs; None for what devart is set up to. Of the local runner `host`, the
-                programs of the machine that devart runs on.
-            egress: what can be reached from it, as `host:port` or CIDR: nothing unless it is here.
-            cpu: how many cores it may use; None, as below, for what devart is set up to.
-            memory_mib: how much memory.
-            disk_mib: how much disk.
-            ttl: after how many seconds it ends by itself.
-            runtime_class: what isolates it on Kubernetes, such as `gvisor`.
-            task: the task that it is for, which pays for it and with whose lease it ends. None for
-                the one in hand, if there is one; `NO_TASK` for none.
-            start_timeout: for how many seconds to wait until it runs.
-
-        Work from outside (`task.trust`) reaches the network only when people have approved that:
-        entering asks them, and the task leaves the agent until they have decided.
+            image: the image to run. With the local runner, `host` gives the machine's own programs.
+            egress: reachable destinations, as `host:port` or CIDR. By default there are none.
+            cpu: the limit in cores.
+            memory_mib: the memory limit.
+            disk_mib: the disk limit.
+            ttl: seconds until it expires.
+            runtime_class: the Kubernetes runtime class, such as `gvisor`.
+            task: the task that pays for it and whose lease limits it; None for the running
+                handler's task, `NO_TASK` for none.
+            start_timeout: seconds to wait for it to start.
 
         Entering the block raises:
-            BudgetRefused: the money is not there.
-            Conflict: it cannot run here, or may not: the text says why.
-            InvalidArgument: there is no such image, or it asks for more than it may.
-            LeaseLost: the task is no longer this agent's.
-            TaskWaits: people are asked. Let it pass.
-            Unavailable: it did not run in time.
+            BudgetRefused: it is over budget.
+            Conflict: it cannot run here or is not allowed.
+            InvalidArgument: the image is unknown, or a limit is too high.
+            LeaseLost: the task's lease was lost.
+            TaskWaits: the task now waits for approval. Let it propagate.
+            Unavailable: it did not start in time.
 
         Raises:
-            RuntimeError: the agent is at work, and this thread knows of no task.
-            TypeError, ValueError: an argument is not what it has to be.
+            RuntimeError: the agent is running, but this thread has no current task.
         """
         found = self._paid_for(task)
         resources: dict[str, float] = {}

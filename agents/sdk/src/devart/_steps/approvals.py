@@ -27,15 +27,15 @@ _MAX_EXPIRY_SECONDS = 365 * 86_400
 
 @dataclass(frozen=True)
 class Approval:
-    """What people said to an action.
+    """The decision on an approval request.
 
     Attributes:
         id: the approval's UUID.
-        status: APPROVED, REJECTED, or EXPIRED when nobody decided in time.
-        decision: approve; reject; revise, when something else may be asked; expire.
-        note: what they said with it.
-        used: whether the action was begun: by this approval never again.
-        usable_until: until when it may be.
+        status: APPROVED, REJECTED or EXPIRED.
+        decision: approve, reject, revise (a changed request is welcome) or expire.
+        note: the approver's note.
+        used: whether `use_approval` was called. An approval can be used once.
+        usable_until: the deadline for using it.
     """
 
     id: str
@@ -47,14 +47,14 @@ class Approval:
 
     @property
     def approved(self) -> bool:
-        """Whether the action may be carried out, or was."""
+        """Whether the action was approved."""
         return self.status == "APPROVED"
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> Approval:
-        """Read an approval; one with another status is not devart's."""
+        """Parse a response."""
         if answer["status"] not in _STATUSES:
-            raise ValueError(f"an approval has no status {str(answer['status'])[:40]!r}")
+            raise ValueError(f"unknown approval status {str(answer['status'])[:40]!r}")
         until = answer.get("usable_until")
         return cls(
             id=answer["id"],
@@ -67,9 +67,9 @@ class Approval:
 
 
 class Approvals(Calls):
-    """Asks people, and uses what they approved. A part of `Client`.
+    """Approvals of exact actions. A part of `Client`.
 
-    What is approved is what happens, byte by byte::
+    ::
 
         command = "kubectl apply -f release.yaml"
         approval = sdk.request_approval(command, summary="Release 1.2", expires_in=86_400)
@@ -79,9 +79,8 @@ class Approvals(Calls):
             sdk.use_approval(approval, command)
             run(command)
 
-    At `request_approval` the task leaves the agent. When people have decided, some agent takes it
-    again, asks the same, and is answered. `use_approval` lets it happen once: after a crash behind
-    it `used` is True, and whether the action took place has to be looked up where it does.
+    After a crash that follows `use_approval`, `used` is True. Check in the target system whether
+    the action took place.
     """
 
     def request_approval(  # noqa: PLR0913 - what people may want to know and to decide
@@ -100,34 +99,30 @@ class Approvals(Calls):
         on_expiry: str = "reject",
         task: Task[Any] | None = None,
     ) -> Approval:
-        """Return what people say to exactly this action; until then the task leaves this agent.
+        """Request approval of an exact action, wait for the decision and return it.
 
         An action that a standing grant covers is approved at once.
 
         Args:
-            action: what is to be sent or run: up to 256 KiB, which people see.
-            key: tells several questions of a task apart, up to 200 characters. Keys that come again
-                within an attempt are counted.
+            action: the text or bytes to send or run, up to 256 KiB. Approvers see it.
+            key: distinguishes a task's requests, up to 200 characters. Repeated keys are numbered.
             kind: command, publish or sandbox.
-            summary: for people, what it is; up to 500 characters.
-            cost: for people and standing grants, US dollars that it costs.
-            preconditions: expressions that must hold when it is used, over `task`, `services` and
-                `now`, such as `services.gpt.status == 'ACTIVE'`.
-            quorum: how many must approve; not fewer than the setting `approval_quorum`.
-            role: `admin`, if only admins are asked.
-            people: ids of those who are asked; None for everybody who supervises.
-            expires_in: for how many seconds to wait at most; None for the setting
-                `approval_expiry_seconds`.
-            on_expiry: what follows then: `reject` returns an approval that is EXPIRED, `cancel`
-                ends the task. Silence is never a yes.
-            task: None for the task in hand.
+            summary: shown to approvers, up to 500 characters.
+            cost: the action's cost in dollars, for approvers and standing grants.
+            preconditions: expressions over `task`, `services` and `now` that must hold when the
+                approval is used, such as `services.gpt.status == 'ACTIVE'`.
+            quorum: how many must approve; at least the setting `approval_quorum`.
+            role: `admin` to ask only admins.
+            people: ids of the eligible approvers; None for all supervisors.
+            expires_in: seconds to wait; None for the setting `approval_expiry_seconds`.
+            on_expiry: `reject` returns an EXPIRED approval, `cancel` cancels the task.
+            task: None for the running handler's task.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            StepRefused: it would wait while one of its steps runs. Ask between steps.
-            TaskWaits: it waits from now on. Let it pass.
-            TooMany: this agent left too many tasks that wait. Let it pass.
-            TypeError, ValueError: an argument is not what it has to be.
+            LeaseLost: the task's lease was lost.
+            StepRefused: a step is running. Request approval between steps.
+            TaskWaits: the task now waits. Let it propagate.
+            TooMany: the agent has too many waiting tasks. Let it propagate.
         """
         if kind not in _KINDS:
             raise ValueError(f"kind must be one of {', '.join(sorted(_KINDS))}")
@@ -158,21 +153,20 @@ class Approvals(Calls):
                 ),
             )
         if approval.status == "PENDING":
-            _leave(task, f"people decide about {summary or key}")
+            _leave(task, f"for approval of {summary or key}")
         return approval
 
     def use_approval(self, approval: Approval, action: str | bytes) -> Approval:
-        """Say that the action begins now; carry it out only when this returns.
+        """Mark an approval as used. Perform the action only after this returns.
 
         Args:
-            approval: what `request_approval` returned.
-            action: what is really sent or run, not what was asked for: one other byte, and it is
-                refused.
+            approval: the result of `request_approval`.
+            action: what you are about to send or run. It must equal the approved bytes.
 
         Raises:
-            Conflict: it is another action, was used already, is over, or one of its preconditions
-                does not hold.
-            Forbidden: the task is no longer this agent's.
+            Conflict: the action differs, the approval was used or has expired, or a precondition
+                fails.
+            Forbidden: the task's lease was lost.
         """
         digest = hashlib.sha256(_as_bytes(action)).hexdigest()
         if not approval.approved:

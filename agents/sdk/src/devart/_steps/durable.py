@@ -30,10 +30,10 @@ _MAX_WAIT_SECONDS = 100 * 365 * 86_400.0
 
 
 class Durable(Calls):
-    """What outlives an attempt at a task. A part of `Client`.
+    """Steps and waits. A part of `Client`.
 
-    A handler runs from its beginning in each attempt. What it did in steps is not done again, and
-    what it waited for is known::
+    Each attempt runs the handler from the top. Finished steps and waits return their saved
+    results::
 
         def handle(task: Task) -> dict[str, object]:
             text = sdk.step("fetch")(lambda: fetch(task.payload["url"]))
@@ -46,11 +46,7 @@ class Durable(Calls):
             sdk.step("mail", effect="once")(lambda: mail(step.result))
             return {"summary": step.result, "mailed": True}
 
-    At `wait_for_event` the task leaves the agent, and costs nothing. When somebody emits the event,
-    or a day later, some agent takes it again: `fetch` and `summary` answer from what was saved, the
-    wait returns what came, and the handler goes on behind it. So it does after a crash at any
-    point. What a handler does between steps must come to the same each time: put what may not,
-    such as the time or a random number, into a step of its own.
+    Code between steps must be deterministic: put the time or a random number into a step.
     """
 
     def step(
@@ -61,27 +57,22 @@ class Durable(Calls):
         task: Task[Any] | None = None,
         read: Callable[[Any], Any] | None = None,
     ) -> Step:
-        """Make a step of the task: a part of its work that is done once, and then known.
-
-        See `Step` for the whole of it.
+        """Create a step: a part of the task whose result is saved and replayed; see `Step`.
 
         Args:
-            key: its name among the steps of the task, up to 200 characters. Names that come again
-                within an attempt are counted: `page`, `page#2`, ... In threads and asyncio tasks
-                beside the handler, whose order is another one each time, each step needs a name of
-                its own, such as `f"page {number}"`.
-            effect: what happens when it runs twice, because an agent died in the midst of it:
-                `pure` (it only costs again), `idempotent` (the same as once) or `once` (what nobody
-                can take back). Of the last kind one that was begun and not finished does not run
-                again by itself, in this attempt or another: the task asks people, who know or look.
+            key: its name, up to 200 characters. Repeated names are numbered: `page`, `page#2`. In
+                threads and asyncio tasks each step needs a unique name.
+            effect: what running it twice after a crash would do: `pure` (only costs again),
+                `idempotent` (no harm) or `once` (irreversible). An unfinished `once` step needs
+                approval to run again.
             task: None for the running handler's task.
             read: converts the stored JSON to the step's result, on the first run and on replay,
                 such as `ChatCompletion.model_validate`. Without it the result is plain JSON.
 
         Raises:
-            RuntimeError: no task is named, and this thread knows of none.
-            StepRefused: beside the handler a name came again.
-            ValueError: there is no such effect, or the key is empty or too long.
+            RuntimeError: there is no current task.
+            StepRefused: a name is repeated in a thread or asyncio task.
+            ValueError: the effect or the key is invalid.
         """
         if effect not in _EFFECTS:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
@@ -98,23 +89,23 @@ class Durable(Calls):
         timeout: float = _WEEK_SECONDS,
         task: Task[Any] | None = None,
     ) -> Event | None:
-        """Return an event, which may have been emitted already; None when it did not come in time.
+        """Wait for an event and return it, or None on timeout. The event may already exist.
 
-        Until then the task leaves this agent: the call raises `TaskWaits`, which ends the handler.
-        The first event under a name and key counts. Agents may emit as well as people, but for
-        names that begin with `people.`; the event's `by` says who it was.
+        While the task waits it uses no agent: this raises `TaskWaits`, and the handler runs again
+        later. The first event with a name and key wins. Agents cannot emit names that start with
+        `people.`.
 
         Args:
             name: the event's name, up to 100 characters.
-            key: which event of that name, such as a pull request's URL.
-            timeout: for how many seconds to wait at most.
-            task: None for the task in hand.
+            key: distinguishes events with the same name, such as a pull request's URL.
+            timeout: in seconds.
+            task: None for the running handler's task.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            StepRefused: it would wait while one of its steps runs. Wait between steps.
-            TaskWaits: it waits from now on. Let it pass.
-            TooMany: this agent left too many tasks that wait. Let it pass.
+            LeaseLost: the task's lease was lost.
+            StepRefused: a step is running. Wait between steps.
+            TaskWaits: the task now waits. Let it propagate.
+            TooMany: the agent has too many waiting tasks. Let it propagate.
         """
         task = _given_or_in_hand(task)
         wait = {
@@ -126,19 +117,12 @@ class Durable(Calls):
         return read_answer(_event, self._outcome(task, wait))
 
     def sleep_until(self, at: datetime, *, task: Task[Any] | None = None) -> None:
-        """Return when this time has come; until then the task leaves this agent.
+        """Wait until a given time without using an agent. Raises as `wait_for_event` does.
 
         Args:
-            at: a time with a zone. It counts as it was when the wait began, so
-                `datetime.now(timezone.utc) + timedelta(hours=1)` is an hour from the first attempt.
-            task: None for the task in hand.
-
-        Raises:
-            LeaseLost: the task is no longer this agent's.
-            StepRefused: it would wait while one of its steps runs. Wait between steps.
-            TaskWaits: it waits from now on. Let it pass.
-            TooMany: this agent left too many tasks that wait. Let it pass.
-            TypeError, ValueError: `at` is no time with a zone.
+            at: a time with a time zone. The value of the first attempt counts, so it can be
+                computed from the current time.
+            task: None for the running handler's task.
         """
         task = _given_or_in_hand(task)
         self._outcome(task, {"until": arguments.moment("at", at), "step": _next_key(task, "sleep")})
@@ -146,23 +130,15 @@ class Durable(Calls):
     def wait_for_children(
         self, *, timeout: float = _WEEK_SECONDS, task: Task[Any] | None = None
     ) -> list[Child]:
-        """Return the task's children when none is open any more: each is done, failed or cancelled.
-
-        Until then the task leaves this agent.
+        """Wait until all child tasks have ended and return them. Raises as `wait_for_event` does.
 
         Args:
-            timeout: for how many seconds to wait at most; then they are returned as they are.
-            task: None for the task in hand.
+            timeout: seconds after which the children are returned as they are.
+            task: None for the running handler's task.
 
         Returns:
-            A thousand at most, in the order in which they were created. Results are there as far as
-            they take a megabyte together; `task(id)` has the others.
-
-        Raises:
-            LeaseLost: the task is no longer this agent's.
-            StepRefused: it would wait while one of its steps runs. Wait between steps.
-            TaskWaits: it waits from now on. Let it pass.
-            TooMany: this agent left too many tasks that wait. Let it pass.
+            Up to 1,000 children in creation order, with results up to 1 MB in total. Read the
+                others with `task`.
         """
         task = _given_or_in_hand(task)
         wait = {
@@ -173,9 +149,10 @@ class Durable(Calls):
         return read_answer(_children, self._outcome(task, wait))
 
     def emit_event(self, name: str, payload: object = None, key: str = "") -> bool:
-        """Say that something happened: tasks that wait for it go on, also those that will.
+        """Emit an event for tasks that wait for it now or later.
 
-        Return whether it was the first under this name and key; later ones change nothing.
+        Returns:
+            Whether it is the first with this name and key. Later ones have no effect.
         """
         body = {
             "name": arguments.text("name", name),
@@ -185,14 +162,13 @@ class Durable(Calls):
         return bool(self._call("POST", "/api/events", body, read=lambda answer: answer["first"]))
 
     def begin_step(self, task: Task[Any], key: str, effect: str) -> StepPermit:
-        """Ask whether a step is to be done. `step` does it.
+        """Start a step, or get its saved result. `step` calls this for you.
 
         Raises:
-            LeaseLost: the task is no longer this agent's.
-            StepRefused: people sent it back; or they must decide about it, and another step of the
-                task runs.
-            TaskWaits: people must decide about it, and the task has left this agent.
-            TooMany: people must, and this agent left too many tasks that wait.
+            LeaseLost: the task's lease was lost.
+            StepRefused: an approver sent it back, or it needs approval while another step runs.
+            TaskWaits: the task now waits for approval of the step.
+            TooMany: it needs approval, and the agent has too many waiting tasks.
         """
         body = {"lease_token": task.lease_token, "effect": effect}
         path = _step_path(task, key, "begin")
@@ -211,7 +187,7 @@ class Durable(Calls):
             # A stored idempotent response has lost the order of its keys.
             permit = self._call("POST", path, body, read=StepPermit.from_json)
         if permit.status == "ASKED":
-            _leave(task, f"people decide about its step {key}")
+            _leave(task, f"for approval of step {key}")
         return permit
 
     def complete_step(
@@ -223,10 +199,10 @@ class Durable(Calls):
         amount_usd: Decimal | int | str | None = None,
         usage: Usage | None = None,
     ) -> Settlement | None:
-        """Keep a step's result, in its JSON form, and settle its hold. `Step.save` does it.
+        """Save a step's result and settle its hold. `Step.save` calls this for you.
 
         Raises:
-            LeaseLost: the task is no longer this agent's; nothing was kept or settled.
+            LeaseLost: the task's lease was lost, and nothing was saved or settled.
         """
         body: dict[str, Any] = {"lease_token": task.lease_token, "result": marked(result)}
         if hold_id is not None:
@@ -241,7 +217,7 @@ class Durable(Calls):
         return at_known_prices(send, usage)
 
     def fail_step(self, task: Task[Any], key: str, error: str) -> None:
-        """Keep why a step failed. `Step` does it."""
+        """Record a step's error. `Step` calls this for you."""
         body = {"lease_token": task.lease_token, "error": error}
         self._call("POST", _step_path(task, key, "fail"), body)
 
@@ -267,7 +243,7 @@ def _given_or_in_hand(task: Task[Any] | None) -> Task[Any]:
     found = task or task_in_hand()
     if found is None:
         raise RuntimeError(
-            "this thread knows of no task: name it (task=task), or start such threads with "
+            "no current task in this thread: pass task=task, or start the thread with "
             "devart.TaskThreads or asyncio.to_thread"
         )
     return found
@@ -279,8 +255,8 @@ def _next_key(task: Task[Any], key: str) -> str:
     name = task.step_names.next(key)
     if name is None:
         raise StepRefused(
-            f"{key!r} comes again in a thread, asyncio task or process beside the handler, and "
-            "another attempt could not tell which is which: give each a name of its own"
+            f"step {key!r} is repeated in a thread, asyncio task or process, where the order can "
+            "differ on replay: give each step a unique name"
         )
     if name in {".", ".."}:  # a path would lose it
         raise ValueError("key must not be . or ..")
@@ -310,7 +286,7 @@ def _between_steps() -> Iterator[None]:
 def _leave(task: Task[Any], why: str) -> NoReturn:
     """End the handler of a task that has left this agent."""
     task.reported = True
-    raise TaskWaits(f"task {task.id} waits: {why}")
+    raise TaskWaits(f"task {task.id} waits {why}")
 
 
 def _whole_seconds(timeout: float) -> int:
@@ -328,7 +304,7 @@ def _settlement(answer: Mapping[str, Any]) -> Settlement:
 
 def _nothing(answer: Mapping[str, Any]) -> None:
     if answer["status"] != "DONE":
-        raise ValueError("the step is not kept")
+        raise ValueError("the step was not saved")
 
 
 def _outcome_of(answer: Mapping[str, Any]) -> Mapping[str, Any] | None:

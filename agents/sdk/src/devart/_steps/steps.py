@@ -44,37 +44,33 @@ _AWAITED = "devart:awaited"
 
 
 class Step:
-    """A part of a task's work whose result is kept. Made by `Client.step`.
+    """A part of a task whose result is saved, so that later attempts do not repeat it.
 
-    With a function, which is called unless an earlier attempt has finished the step::
+    Call it with a function, which runs unless an earlier attempt finished the step::
 
-        summary = sdk.step("summary")(lambda: summarize(text))
+        page = sdk.step("fetch")(lambda: fetch(url))
 
-    As a block, where it costs money: `save` keeps the result and settles what was spent in one
-    transaction, so that neither happens without the other::
+    Or use it as a block. `save` stores the result and settles a hold in one transaction::
 
         with sdk.step("summary") as step:
             if not step.done:
-                with sdk.spend(service_id, estimate="0.05") as spend:
-                    answer = call_the_model(text)
-                    step.save(answer.text, spend, usage={"output_token": answer.output_tokens})
+                with sdk.spend("gpt", estimate="0.05") as spend:
+                    response = call_the_model(text)
+                    step.save(response, spend, usage=response.usage)
         summary = step.result
 
-    - A block that ends without `save` is kept with the result None; one that raises is not done,
-      and the error is kept with the step. One for `once` that raised may have happened: whoever
-      begins it again, also in the same attempt, leaves the task to people (`TaskWaits`).
-    - In a coroutine `async with`, `await step.save_async(...)`, and `await sdk.step("k")(f)` with
-      an async function.
-    - Wait and ask people between steps, not within one: the task would leave the agent, and what
-      the step gives and has cost could not be kept. It is refused (`StepRefused`), and so is a step
-      for `once` within another, when people must decide about it.
+    - A block that ends without `save` saves None. One that raises records the error and runs again
+      in the next attempt; with `effect="once"` that needs approval.
+    - In a coroutine, use `async with` and `save_async`, or `await sdk.step("k")(f)` where `f` is
+      async or returns an awaitable.
+    - Waits and approvals belong between steps. Inside one they raise `StepRefused`.
 
     Attributes:
-        key: the step's name; of a second one of the same name with `#2` behind it.
-        done: whether it is finished: then `result` is known, and there is nothing to do.
-        result: what it gave, as JSON, in this attempt as in any other.
-        tries: how often it began.
-        saved_usd: US dollars that an earlier attempt paid for it, and that are not paid again.
+        key: the step's name, with `#2` appended for the second of that name.
+        done: whether the step is finished and `result` is set.
+        result: its result as JSON, or as `read` converted it. It is the same in every attempt.
+        tries: how often it was started.
+        saved_usd: dollars that an earlier attempt paid for it.
     """
 
     def __init__(
@@ -143,32 +139,34 @@ class Step:
         amount: Decimal | int | str | None = None,
         usage: Usage | None = None,
     ) -> Settlement | None:
-        """Keep the result: from now on no attempt does this step again.
+        """Save the result, so that no later attempt runs this step again.
+
+        The cost is settled even if the result is refused. NUL and lone surrogates are escaped. A
+        finished step keeps its first result.
 
         Args:
-            result: anything that has a JSON form (`devart.json_form`), up to 1 MiB. What is larger
-                is to be kept elsewhere, and saved is where.
-            spend: the block in which the step's money is spent; it is settled along with it.
-            amount: with `spend`, what it really cost in US dollars, exact.
-            usage: with `spend`, instead of dollars, what was used.
+            result: a JSON-serializable value of up to 1 MiB; see `json_form`.
+            spend: the `spend` block to settle in the same transaction.
+            amount: with `spend`, the cost in dollars.
+            usage: with `spend`, the usage instead; see `Spend.settle`.
 
         Returns:
-            What was charged; None without `spend`.
-
-        Whatever becomes of the result, what was spent is settled as told here. Characters that
-        cannot be stored are kept as visible escapes. A step that is done keeps its first result.
+            The settlement; None without `spend`.
 
         Raises:
-            StepRefused: `result` has no JSON form or is too large. The task has failed for good,
-                unless the handler saves something else.
-            LeaseLost: the task is no longer this agent's; nothing was kept or settled.
-            Conflict, InvalidArgument, NotFound, TypeError, ValueError: the money cannot be settled
-                like that, or it is not said what `spend` has cost. The result is kept.
+            StepRefused: `result` is not JSON serializable or is too large.
+            LeaseLost: the task's lease was lost, and nothing was saved or settled.
+            Conflict, InvalidArgument, NotFound, TypeError, ValueError: the cost is missing or
+                cannot be settled. The result is saved.
         """
         if spend is None and not (amount is None and usage is None):
             raise ValueError("spend must be given with amount and usage")
         if self.done:
-            _log.warning("step %s of task %s keeps its first result", self.key, self._task.id)
+            _log.warning(
+                "step %s of task %s was already saved and keeps its first result",
+                self.key,
+                self._task.id,
+            )
             return None if spend is None else spend.settle(amount, usage=usage)
         try:
             form, text = self._form_of(result)
@@ -190,19 +188,16 @@ class Step:
         amount: Decimal | int | str | None = None,
         usage: Usage | None = None,
     ) -> Coroutine[Any, Any, Settlement | None]:
-        """Do as `save`, without blocking the event loop; to be awaited.
-
-        What `spend` has cost counts from the call on, as with `Spend.settle_async`.
-        """
+        """Async `save`. The cost is recorded even if the coroutine is cancelled."""
         if spend is not None:
             with contextlib.suppress(RuntimeError, TypeError, ValueError):  # `save` says so
                 spend.tell(amount, usage=usage)
         return self._in_thread(partial(self.save, result, spend, amount=amount, usage=usage))
 
     def __call__(self, work: Callable[[], _T]) -> _T:
-        """Return what `work` gives, in whichever attempt it was called; its JSON form, that is.
+        """Run `work` unless the step is finished, and return `result`.
 
-        As a decorator it leaves the result under the function's name.
+        If `work` is async or returns an awaitable, this returns an awaitable, on replay too.
         """
         if inspect.iscoroutinefunction(work):
             return cast(_T, self._awaited(work))
@@ -231,7 +226,7 @@ class Step:
 
     def _leave_unentered(self) -> None:
         if not self.done:
-            self._fail(asyncio.CancelledError("before it was told that it may run"))
+            self._fail(asyncio.CancelledError("cancelled before the step started"))
 
     def _begin(self) -> StepPermit:
         names = self._task.step_names
@@ -253,11 +248,11 @@ class Step:
             form = {_AWAITED: form} if self._is_awaited else form
             text = exact_json.encode(form)
         except Exception as error:  # of the hook, or of the result itself
-            raise StepRefused(f"{name} cannot be kept: {text_of(error)}") from error
+            raise StepRefused(f"{name} cannot be saved: {text_of(error)}") from error
         if len(text) > _MAX_RESULT_BYTES:
             raise StepRefused(
-                f"{name} takes {len(text)} bytes, more than a megabyte: keep it elsewhere, and "
-                "save where"
+                f"{name} is {len(text)} bytes, over the limit of 1 MiB: store it elsewhere and "
+                "save a reference"
             )
         return form, text
 
@@ -288,7 +283,7 @@ class Step:
             self._api.complete_step(self._task, self.key, form)
         except InvalidArgument as error:
             raise StepRefused(
-                f"the result of step {self.key!r} cannot be kept: {error.detail}"
+                f"the result of step {self.key!r} cannot be saved: {error.detail}"
             ) from error
         self._note_done()
 
@@ -308,7 +303,7 @@ class Step:
         try:
             self._api.fail_step(self._task, self.key, described)
         except DevartError as refusal:  # what the block raised says more
-            _log.warning("why step %s failed was not kept: %s", self.key, refusal)
+            _log.warning("could not record the failure of step %s: %s", self.key, refusal)
 
     def _tell_failure(self, error: str) -> None:
         try:

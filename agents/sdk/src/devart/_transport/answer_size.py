@@ -43,7 +43,7 @@ class _Limited(httpx.SyncByteStream):
             if left < 0:
                 most = LARGEST_ANSWER // 1024 // 1024
                 raise DevartError(
-                    f"the answer is larger than {most} MiB: ask for less", code="too_large"
+                    f"the response is larger than {most} MiB: request less data", code="too_large"
                 )
             yield piece
 

@@ -22,5 +22,5 @@ def read_answer(parse: Callable[[Any], _T], answer: Any) -> _T:
         return parse(answer)
     except (KeyError, TypeError, ValueError, ArithmeticError, AttributeError) as error:
         raise ServerError(
-            f"the API's answer was not understood: {error!r}", code="unexpected_answer"
+            f"unexpected response from the API: {error!r}", code="unexpected_answer"
         ) from error

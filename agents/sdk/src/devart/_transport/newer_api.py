@@ -33,7 +33,7 @@ class NewerApi:
             is_new = what not in self._told
             self._told.add(what)
         if is_new:
-            _log.warning("the API is older than this SDK, and goes without: %s", what)
+            _log.warning("the API is older than this SDK and does not support: %s", what)
         return True
 
 

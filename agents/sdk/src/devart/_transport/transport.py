@@ -194,7 +194,7 @@ def _attempt(http: httpx.Client, request: dict[str, Any], answer_seconds: float)
         read_limited(response, deadline)
     except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
         raise Unavailable(
-            f"no answer from the API: {error or type(error).__name__}", code="no_answer"
+            f"no response from the API: {error or type(error).__name__}", code="no_answer"
         ) from error
     if not response.is_success:
         raise _refusal(response)
@@ -223,7 +223,7 @@ def _decoded(response: httpx.Response) -> Any:
         return exact_json.decode(response.content)
     except ValueError as error:
         raise ServerError(
-            "the API's answer is not JSON", status=response.status_code, code="unexpected_answer"
+            "the API's response is not JSON", status=response.status_code, code="unexpected_answer"
         ) from error
 
 
@@ -251,7 +251,8 @@ def _problem(response: httpx.Response) -> Mapping[str, Any]:
 
 def _not_devart(response: httpx.Response) -> Unavailable:
     return Unavailable(
-        f"something before devart answered {response.status_code} in its place",
+        f"status {response.status_code} came from a proxy or another server, not from devart: "
+        "check the API's URL",
         status=response.status_code,
         code="not_devart",
     )

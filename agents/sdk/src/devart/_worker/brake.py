@@ -15,40 +15,38 @@ _PLACES = {"agent": "agents", "service": "services", "run": "workflow-runs", "ta
 class Brake(Calls):
     """Stops and pauses. A part of `Client`.
 
-    Agents only hear of it: this is for scripts, whose `api_key` is that of a service account with
-    the scope `stops` (`dvs_...`), and for a supervisor's token. Others get `Forbidden`.
+    These calls need a supervisor's token or a service account's key (`dvs_...`) with the scope
+    `stops`.
     """
 
     def emergency_stop(self, reason: str) -> None:
-        """Stop everything: nothing is handed out any more, and no money set aside or spent.
-
-        What is in hand may be completed, and what was used is settled.
+        """Stop all claims and spending. Running tasks can still complete and settle.
 
         Args:
-            reason: told to people and agents; 1 to 1,000 characters.
+            reason: shown to users and agents, 1 to 1,000 characters.
         """
         self._call("POST", "/api/stop", {"reason": arguments.text("reason", reason)})
 
     def resume_work(self) -> bool:
-        """End the stop of everything; return whether there was one. What is paused stays so."""
+        """End the emergency stop, but no pauses. Return whether there was one."""
         return self._end("/api/stop/release")
 
     def pause(self, kind: str, thing_id: str, reason: str | None = None) -> None:
-        """Stop one thing, with all that descends from it.
+        """Pause an agent, service, run or task, including its descendants.
 
         Args:
             kind: agent, service, run or task.
-            thing_id: its UUID.
-            reason: told to people and agents; 1 to 1,000 characters.
+            thing_id: its id, or a service's name.
+            reason: shown to users and agents, 1 to 1,000 characters.
 
         Raises:
-            NotFound: there is none.
+            NotFound: it does not exist.
         """
         body = {"reason": reason and arguments.text("reason", reason)}
         self._call("POST", f"{_path(kind, thing_id)}/pause", body)
 
     def resume(self, kind: str, thing_id: str) -> bool:
-        """End the pause of one thing; return whether there was one."""
+        """End a pause. Return whether there was one."""
         return self._end(f"{_path(kind, thing_id)}/resume")
 
     def _end(self, path: str) -> bool:

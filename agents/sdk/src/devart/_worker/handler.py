@@ -20,10 +20,7 @@ from devart._core.task_in_hand import task_in_hand
 _log = get_logger("devart.handler")
 
 Handler = Callable[[Task[Any]], Any]
-"""Takes a task and returns its result: anything with a JSON form, or None.
-
-May be an `async` function.
-"""
+"""A plain or async function that takes a task and returns a JSON-serializable result."""
 
 _Outcome = tuple[object, BaseException | None]
 
@@ -116,7 +113,7 @@ def _serve(loop: asyncio.AbstractEventLoop, closed: threading.Event) -> None:
             try:
                 loop.run_forever()
             except BaseException:  # an exit in a callback or in an asyncio task
-                _log.exception("something on the handlers' event loop tried to end it; it goes on")
+                _log.exception("ignored an attempt to exit the event loop of async handlers")
     finally:
         loop.close()
 

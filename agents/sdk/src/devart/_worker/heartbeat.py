@@ -33,25 +33,18 @@ _MIN_LEASE_SECONDS = 60
 
 
 class Heartbeat:
-    """Sends heartbeats and extends the leases of held tasks until stopped.
+    """A background thread that sends heartbeats and extends the leases of held tasks.
 
-    A heartbeat names the leases to extend: those of a crashed process that used the same key are
-    left to run out, and one that could not be extended is noticed by the count. A lost lease sets
-    `task.lease_lost`, and a stop that people put up makes `task.should_stop` true until it ends.
-    Whatever fails here is logged, and the next heartbeat is sent.
+    It sets `task.lease_lost` when a lease is lost, and `task.should_stop` during a stop or pause.
+    Errors are logged, and the next heartbeat is sent as usual.
 
     Args:
         client: the agent's client.
-        interval_seconds: how often to send a heartbeat, at least; short leases make it more often.
-        detail: what the agent says of itself; the SDK's version, host and process are added. Has a
-            JSON form.
-        on_stop: called once, on the heartbeat's thread, when the API asks the agent to stop or
-            revokes its key.
-        on_answer: called with each answer, on the heartbeat's thread.
-
-    Raises:
-        TypeError, ValueError: `interval_seconds` is no number of seconds, or `detail` has no JSON
-            form.
+        interval_seconds: the longest interval between heartbeats; short leases shorten it.
+        detail: JSON shown with the agent. The SDK adds its version, host and process id.
+        on_stop: called once, on this thread, when the API asks the agent to stop or rejects its
+            key.
+        on_answer: called with each response, on this thread.
     """
 
     def __init__(
@@ -101,17 +94,16 @@ class Heartbeat:
         self._thread.start()
 
     def stop(self) -> None:
-        """End the thread. Waits a second for a heartbeat that is under way, no longer."""
+        """Stop the thread, waiting up to a second for a heartbeat in flight."""
         self._ended.set()
         if self._thread.is_alive():
             self._thread.join(timeout=1.0)
 
     @contextlib.contextmanager
     def hold(self, task: Task) -> Iterator[None]:
-        """Keep the task's lease for the length of a `with` block.
+        """Keep extending the task's lease during a `with` block.
 
-        An earlier attempt at the same task that is still held has lost its lease, or there would be
-        no new one.
+        An earlier attempt of the same task that is still held is marked as lost.
         """
         left = (task.lease_expires_at - datetime.now(timezone.utc)).total_seconds()
         with self._lock:
@@ -130,7 +122,7 @@ class Heartbeat:
                     del self._holds[task], self._pauses[task]
 
     def held(self) -> list[Task]:
-        """Return the tasks whose leases are kept at the moment."""
+        """Return the tasks whose leases are being extended."""
         with self._lock:
             return list(self._pauses)
 
@@ -148,7 +140,7 @@ class Heartbeat:
             try:
                 self._beat()
             except BaseException:  # without heartbeats every task in hand would be lost
-                _log.exception("a heartbeat failed, the next one follows")
+                _log.exception("heartbeat failed, retrying")
             # Looked at again and again, since a task with a short lease may come meanwhile.
             while time.monotonic() < last + self._pause():
                 if self._wait():
@@ -164,9 +156,9 @@ class Heartbeat:
         if held_seconds > lease_seconds and not self._told_of_held_interpreter:
             self._told_of_held_interpreter = True
             _log.warning(
-                "something held the Python interpreter for %.1f s, and a lease lasts %.1f s: no "
-                "heartbeat could be sent, and tasks in hand may be lost. Work that lets no other "
-                "thread run belongs into a process of its own. This is said once",
+                "no heartbeat was sent for %.1f s because something held the GIL. A lease lasts "
+                "%.1f s, so running tasks may be lost. Move such work to a separate process. "
+                "This is logged once",
                 held_seconds,
                 lease_seconds,
             )

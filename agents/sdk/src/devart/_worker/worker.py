@@ -55,26 +55,21 @@ _MAX_CLAIM = 100
 
 
 class Worker:
-    """Works on tasks until it is told to stop. Made by `Client.run` and `AgentSDK.start_consuming`.
+    """The run loop behind `Client.run` and `AgentSDK.start_consuming`.
 
-    - One thread takes tasks from the source, one sends heartbeats, one runs each task in hand; the
-      caller's thread waits for signals.
-    - A handler that raises fails its task, with a bounded traceback, and the worker goes on.
-      `TaskFailed` says more than other exceptions do: whether and when to try again. A result
-      without a JSON form fails its task for good.
-    - A handler that raises `TaskDeclined` leaves its task to agents that know such tasks.
-    - A handler that raises `TaskStopped`, or is refused money because people have stopped the work
-      or the task's service is deferred, has its task given back, without costing it a retry.
-    - An async handler that is cancelled fails its task, unless the worker is leaving as well.
-    - A result that cannot be delivered because the API is away, or fails, is kept and tried again
-      for as long as it takes; the lease decides whether it still counts.
-    - A task whose lease is lost has `lease_lost` set, its async handler is cancelled, and its
-      result is dropped with a line in the log.
-    - The first SIGINT or SIGTERM, `stop()`, or a stop in a heartbeat's answer: no more tasks are
-      begun, and those in hand are finished. What a claim brings that was under way is given back.
-      The second signal gives all back, without costing them a retry, and returns; async handlers
-      are cancelled, plain ones cannot be, and the process does not wait for them at its end. A
-      third has its usual effect.
+    - A handler that raises anything, including `SystemExit`, fails only its task. The task is
+      retried unless no retry can help, as with an unknown service or a model client's 401.
+      `TaskFailed` sets this explicitly.
+    - A result that is not JSON serializable fails the task permanently.
+    - `TaskDeclined` leaves the task to other agents. `TaskStopped`, a stop, a pause or a deferral
+      of the task's service requeues it without using a retry.
+    - A task that goes over budget, in `spend` or at the gateway, waits without using a retry.
+    - While the API is down, a result is retried until it is delivered or the lease is lost.
+    - When a lease is lost, `task.lease_lost` is set, an async handler is cancelled, and the result
+      is dropped.
+    - The first SIGINT or SIGTERM, or `stop()`, lets the running tasks finish. A second signal
+      requeues them without using a retry and returns; the process does not wait for their handlers
+      at exit.
     """
 
     def __init__(  # noqa: PLR0913 - made in one place
@@ -117,10 +112,7 @@ class Worker:
         self._failure: BaseException | None = None
 
     def run(self) -> int:
-        """Work until stopped, and return how many tasks were taken.
-
-        Raises what made taking them impossible.
-        """
+        """Run until stopped and return how many tasks were claimed."""
         self._source.open()
         try:
             self._work_until_finished()
@@ -145,7 +137,7 @@ class Worker:
 
     @contextmanager
     def listening(self) -> Iterator[None]:
-        """Hear SIGINT and SIGTERM for the length of a block, if it is in the main thread."""
+        """Handle SIGINT and SIGTERM during a block, if it runs in the main thread."""
         if threading.current_thread() is threading.main_thread():
             self._listens = True
             try:
@@ -155,21 +147,21 @@ class Worker:
                 self._listens = False
             return
         if not self._listens:
-            _log.info("no signals are heard outside of the main thread: stop() ends the work")
+            _log.info("signals are handled only in the main thread: call stop() to shut down")
         yield
 
     def stop(self) -> None:
-        """Begin no more; `run` returns when the tasks in hand are finished."""
+        """Stop claiming; `run` returns once the running tasks finish."""
         with self._starting:
             self._stopping.set()
         self._source.stop()
 
     def interrupt(self, number: object) -> None:
-        """Do as at a signal: the first stops, the second gives the tasks in hand back."""
+        """Act as on a signal: the first call drains, the second requeues the running tasks."""
         self._inbox.put(number)
 
     def leave(self) -> None:
-        """Give the tasks in hand back, and make `run` return."""
+        """Requeue the running tasks and make `run` return."""
         # At once: a loop that goes down cancels the handlers in the same turn as their consumer.
         self._leaving.set()
         self.interrupt(_LEAVE)
@@ -177,7 +169,7 @@ class Worker:
 
     @property
     def left(self) -> bool:
-        """Whether the tasks in hand are given back, whatever their handlers are still at."""
+        """Whether the running tasks were requeued. Their handlers may still be running."""
         return self._leaving.is_set()
 
     def _wait_until_finished(self) -> object | None:
@@ -185,7 +177,7 @@ class Worker:
         if self._next_message() is _DRAINED:
             return None
         _log.info(
-            "stopping: %d task(s) in hand; a second signal gives them back",
+            "stopping after %d running task(s); a second signal requeues them",
             len(self._heartbeat.held()),
         )
         self.stop()
@@ -203,7 +195,7 @@ class Worker:
                 return self._inbox.get(timeout=_TICK_SECONDS)
             except Empty:
                 if self._runner.abandoned:
-                    _log.warning("the event loop of this agent ended without it")
+                    _log.warning("the event loop ended while the agent was running")
                     return _LEAVE
 
     def _give_all_back(self) -> None:
@@ -229,9 +221,9 @@ class Worker:
                 return
             self._client.give_back(task)
         except Exception as error:  # nothing is lost: the lease ends by itself
-            _log.warning("could not give task %s back, its lease will run out: %s", task.id, error)
+            _log.warning("could not requeue task %s, its lease will expire: %s", task.id, error)
         else:
-            _log.info("gave task %s back", task.id)
+            _log.info("requeued task %s", task.id)
         finally:
             self._source.settle(task)
 
@@ -279,7 +271,7 @@ class Worker:
         try:
             return self._source.take(room)
         except (Unavailable, ServerError) as error:
-            _log.warning("could not take a task, trying again: %s", error)
+            _log.warning("could not claim a task, retrying: %s", error)
             self._stopping.wait(pause_seconds(error, delay_seconds(4)))
             return []
         except Forbidden:
@@ -295,7 +287,7 @@ class Worker:
         try:
             wanted = self._client.heartbeat().stop
         except (Unavailable, ServerError) as error:
-            _log.warning("refused, and it is not known why, trying again: %s", error)
+            _log.warning("the claim was forbidden and the heartbeat failed, retrying: %s", error)
             self._stopping.wait(pause_seconds(error, delay_seconds(4)))
             return True
         if wanted:
@@ -312,7 +304,7 @@ class Worker:
             if not self._stopping.is_set() and _started(thread):
                 self._taken += 1
                 _log.info(
-                    "task %s taken: %s (%s, attempt %d)",
+                    "task %s claimed: %s (%s, attempt %d)",
                     task.id,
                     task.title,
                     task.priority,
@@ -333,7 +325,9 @@ class Worker:
                 elif not task.lease_lost.is_set():
                     self._give_back(task)
         except BaseException:  # in the thread of this task nobody else would hear of it
-            _log.exception("could not report on task %s, its lease will run out", task.id)
+            _log.exception(
+                "could not report the outcome of task %s, its lease will expire", task.id
+            )
         finally:
             try:
                 self._source.settle(task)
@@ -350,7 +344,7 @@ class Worker:
         except (TaskDeclined, TaskFailed, TaskWaits, TooMany) as end:
             return _as_told(task, end)
         except TaskStopped:
-            self._put_off(task, task.stop_reason or "its handler said so")
+            self._put_off(task, task.stop_reason or "its handler raised TaskStopped")
             return None
         except BudgetRefused as refusal:
             return self._without_money(task, refusal)
@@ -389,14 +383,14 @@ class Worker:
             self._put_off(task, str(refusal))
             return None
         # Says all that there is to say; a task that waits for budget is reported.
-        _log.warning("no money for task %s: %s", task.id, refusal)
+        _log.warning("the budget refused task %s: %s", task.id, refusal)
         return Outcome(
             None, str(refusal), is_retryable(refusal), _seconds_until(refusal.deferred_until)
         )
 
     def _put_off(self, task: Task, reason: str) -> None:
         """Leave a task that may not go on for a while to be given back."""
-        _log.info("task %s goes back for a while: %s", task.id, reason)
+        _log.info("requeuing task %s: %s", task.id, reason)
         # Where the stop does not keep it from being handed out, it would come again at once.
         self._stopping.wait(delay_seconds(4))
 
@@ -407,7 +401,7 @@ class Worker:
             task.payload = self._read_payload(task.payload)
         except Exception as error:
             raise TaskFailed(
-                f"the payload was not understood: {type(error).__name__}: {text_of(error)}",
+                f"read_payload rejected the payload: {type(error).__name__}: {text_of(error)}",
                 retryable=False,
             ) from error
 
@@ -426,31 +420,33 @@ class Worker:
         except Unauthorized:
             raise
         except Exception as error:  # the API refused it for good
-            _log.warning("the report on task %s was not accepted: %s", task.id, error)
+            _log.warning("the API rejected the outcome of task %s: %s", task.id, error)
             self._deliver(task, outcome.refused(error))
 
     def _deliver(self, task: Task, outcome: Outcome) -> None:
         """Report until the API has heard it, or the task is no longer ours."""
         if task.reported:
-            _log.info("task %s was reported on, or waits for budget", task.id)
+            _log.info("task %s was already reported, or is waiting", task.id)
             return
         attempt = 0
         while not task.lease_lost.is_set():
             try:
                 state = outcome.report(self._client, task)
             except (Unavailable, ServerError) as error:
-                _log.warning("could not report on task %s, trying again: %s", task.id, error)
+                _log.warning(
+                    "could not report the outcome of task %s, retrying: %s", task.id, error
+                )
                 delay = delay_seconds(attempt, cap=_MAX_DELIVERY_PAUSE_SECONDS)
                 task.lease_lost.wait(pause_seconds(error, delay))
                 attempt += 1
             except (Conflict, Forbidden, NotFound) as error:
-                _log.info("the API refused the report on task %s: %s", task.id, error)
+                _log.info("the API rejected the outcome of task %s: %s", task.id, error)
                 task.lease_lost.set()
             else:
                 _log.info("task %s is %s", task.id, state.status)
                 return
         _log.warning(
-            "dropped the outcome of task %s, attempt %d: it is no longer ours",
+            "dropped the outcome of task %s, attempt %d: its lease was lost",
             task.id,
             task.attempt,
         )
@@ -461,10 +457,10 @@ def _as_told(task: Task, end: TaskDeclined | TaskFailed | TaskWaits | TooMany) -
         _log.info("%s", end)
         return Outcome()  # nothing is told any more: the task has left
     if isinstance(end, TaskDeclined):
-        _log.warning("task %s is not for this agent: %s", task.id, end)
+        _log.warning("declined task %s: %s", task.id, end)
         return Outcome(error=text_of(end), declined=True)
     if isinstance(end, TooMany):
-        _log.warning("task %s is put off: %s", task.id, end)
+        _log.warning("task %s is deferred: %s", task.id, end)
         return Outcome(error=text_of(end), for_now=True)
     _log.warning("task %s failed: %s", task.id, end)
     return Outcome(None, text_of(end), end.retryable, end.retry_after)
@@ -488,6 +484,6 @@ def _started(thread: threading.Thread) -> bool:
     try:
         thread.start()
     except RuntimeError as error:  # the system has no more threads for us
-        _log.error("could not begin to work on a task: %s", error)
+        _log.error("could not start a thread for a task: %s", error)
         return False
     return True

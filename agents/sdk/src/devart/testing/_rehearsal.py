@@ -40,43 +40,38 @@ class Crash(BaseException):
 
 
 class Rehearsal:
-    """Runs a handler as devart would, without a server: again and again, until it has returned.
+    """A test harness that runs a handler without a server, replaying it after waits and crashes.
 
     ::
 
         rehearsal = Rehearsal(events={"people.reviewed": "fine"})
         result = rehearsal.run(lambda task: handle(rehearsal.sdk, task), {"url": "..."})
         assert rehearsal.steps["summary"] == "..."
-        assert rehearsal.attempts == 2  # the wait began one
+        assert rehearsal.attempts == 2  # one more after the wait
 
-    Steps are kept in memory, waits are over at once, money is always there, and people say yes.
+    Steps are saved in memory, waits end at once, budgets are unlimited, and approvals are granted.
 
     Args:
-        events: the payloads of events that happen, by their names; a person emits them. A wait for
-            another expires.
-        children: makes the result of a child that the handler created, which is then DONE.
-        crash_after: names of steps behind which the agent dies, once each: what the handler does
-            twice, or otherwise than before, shows.
-        people: what people say to an action that the handler asks for, given what is sent:
-            `approve`, `reject`, `revise` or `expire`.
-        patches: what a pull request changes, for `pull_request_files`: patches as git writes them
-            (`@@ -1 +1,2 @@` and lines), by the paths of their files.
-        commands: what a command in a sandbox comes to: what it writes, as a text, or a
-            `CommandResult`. By default each goes well and writes nothing.
+        events: event payloads by name. A wait for any other event times out.
+        children: returns the result of a child task that the handler created.
+        crash_after: names of steps after which the agent crashes, once each.
+        people: decides an approval request: `approve`, `reject`, `revise` or `expire`.
+        patches: diffs by file path, for `pull_request_files`.
+        commands: returns the output or `CommandResult` of a sandbox command. By default each
+            succeeds without output.
         gateway: what `sdk.gateway` returns: the arguments for your model client, such as the
             `base_url` and `api_key` of a mock, or an `http_client` with a mock transport. These
             calls are not metered or replayed.
 
     Attributes:
-        sdk: what the handler calls in the place of its `AgentSDK`.
-        async_sdk: the same for an `AsyncAgentSDK`.
-        steps: the results of the steps that are done, by their names.
+        sdk: the `AgentSDK` to give to the handler.
+        async_sdk: the same as an `AsyncAgentSDK`.
+        steps: the results of finished steps, by name.
         attempts: how often the handler was called.
-        spent_usd: US dollars that it settled.
-        reviews: the reviews of its pull request that it gave: `event`, `body` and `comments`.
-        conclusions: how it concluded the check: `conclusion`, `title` and `summary`.
-        files: what is in the sandboxes' files, by their paths. What a command would write there is
-            put here by the test.
+        spent_usd: dollars settled.
+        reviews: the posted reviews: `event`, `body` and `comments`.
+        conclusions: the check conclusions: `conclusion`, `title` and `summary`.
+        files: the sandboxes' files, by path. Put files here that a command would write.
     """
 
     def __init__(
@@ -118,15 +113,15 @@ class Rehearsal:
         self._charged: dict[str, Decimal] = {}
 
     def run(self, handler: Callable[[Task[Any]], Any], payload: Any = None, **fields: Any) -> Any:
-        """Return what the handler returns at last, and raise what it raises.
+        """Run the handler until it returns or raises, and pass that on.
 
         Args:
-            handler: takes a `Task`; plain or async.
-            payload: the task's input; `{}` when left out.
-            fields: any other attributes of `Task`.
+            handler: a plain or async function that takes a `Task`.
+            payload: the task's input; `{}` by default.
+            fields: other attributes of `Task`.
 
         Raises:
-            RuntimeError: it waits a thousand times.
+            RuntimeError: the handler did not finish in 1,000 attempts.
         """
         runner = HandlerRunner(handler)
         task_id = str(uuid.uuid4())
@@ -142,7 +137,7 @@ class Rehearsal:
                     continue
         finally:
             runner.close()
-        raise RuntimeError(f"the handler has not come to its end in {_MOST_ATTEMPTS} attempts")
+        raise RuntimeError(f"the handler did not finish in {_MOST_ATTEMPTS} attempts")
 
     def _answer(self, path: str, body: Mapping[str, Any]) -> Any:
         for pattern, answer in _ANSWERS:
@@ -168,7 +163,7 @@ class Rehearsal:
         self._running.discard(key)
         if key in self._crashes:
             self._crashes.remove(key)
-            raise Crash(f"behind step {key}")
+            raise Crash(f"after step {key}")
         return {"status": "DONE", "settlement": settlement}
 
     def _fail_step(self, _: Mapping[str, Any], key: str) -> Any:
@@ -222,7 +217,9 @@ class Rehearsal:
         action = asked["action"]
         content = action.encode() if isinstance(action, str) else b64decode(action["base64"])
         if asked.get("consumed_at") or sha256(content).hexdigest() != body["digest"]:
-            raise error_from_problem(409, {"detail": "approved was another action, or once"})
+            raise error_from_problem(
+                409, {"detail": "the approval is for another action or was already used"}
+            )
         asked["consumed_at"] = datetime.now(timezone.utc).isoformat()
         return asked
 
@@ -253,7 +250,7 @@ class Rehearsal:
                 is_first = "consumed_at" not in asked
                 asked.setdefault("consumed_at", datetime.now(timezone.utc).isoformat())
                 return is_first
-        detail = "people have not approved exactly these words"
+        detail = "this exact text was not approved"
         raise error_from_problem(409, {"code": "wrong_state", "detail": detail, "action": action})
 
     def _hold(self, body: Mapping[str, Any]) -> Any:

@@ -39,7 +39,7 @@ class RehearsedSandboxes:
         if re.fullmatch(r"/api/agents/[^/]+/request-sandbox", url.path):
             return _running()
         if (found := _PATH.fullmatch(url.path)) is None:
-            raise error_from_problem(404, {"detail": f"a rehearsal has nothing at {path}"})
+            raise error_from_problem(404, {"detail": f"Rehearsal does not support {path}"})
         if found[1] == "exec":
             return self._run(body["command"])
         if found[1] != "files":

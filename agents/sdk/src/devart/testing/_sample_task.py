@@ -11,15 +11,12 @@ from devart._core.pull_request import PullRequest
 
 
 def make_task(payload: Any = None, *, title: str = "A task", **fields: Any) -> Task:
-    """Make a task as a handler would get it at the first attempt.
+    """Create a task for testing a handler without a server.
 
     Args:
-        payload: the work's input; `{}` when left out.
-        title: what it is called.
-        fields: any other attributes of `Task`, such as `attempt` or `service_id`.
-
-    Raises:
-        TypeError: a field that `Task` does not have.
+        payload: the task's input; `{}` by default.
+        title: its title.
+        fields: other attributes of `Task`, such as `attempt` or `service_id`.
     """
     defaults: dict[str, Any] = {
         "id": str(uuid.uuid4()),
