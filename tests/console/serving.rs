@@ -160,3 +160,29 @@ async fn loading_the_console_takes_none_of_the_requests_that_an_address_has() ->
     assert_eq!(api.anonymous.get("/api/me").await?.status, 401);
     Ok(())
 }
+
+#[tokio::test]
+async fn the_console_loads_from_below_the_path_of_the_public_url() -> Result<()> {
+    let db = Database::create().await?;
+    let settings = [("API_PUBLIC_URL", "https://example.org/tools/devart/")];
+    let api = Api::start_with(&db.authenticator_url(), &settings).await?;
+    let http = &api.anonymous;
+    // With the prefix, and as a proxy that strips it asks.
+    for path in ["/tools/devart", "/tools/devart/tasks/1?a=b", "/tasks/1"] {
+        let page = ask(http, Method::GET, path, &[VISIT]).await?;
+        assert_eq!(page.status, 200, "{path}");
+        let paths = page.text.matches("=\"/").count();
+        assert!(paths > 2, "{}", page.text);
+        assert_eq!(page.text.matches("=\"/tools/devart/").count(), paths);
+    }
+    for (path, status) in [
+        ("/tools/devart/icon.svg", 200),
+        ("/tools/devart/config.json", 200),
+        ("/tools/devart/api/me", 401),
+        ("/api/me", 401),
+        ("/tools/devartist/api/me", 404),
+    ] {
+        assert_eq!(http.get(path).await?.status, status, "{path}");
+    }
+    Ok(())
+}

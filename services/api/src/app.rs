@@ -11,7 +11,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_swagger_ui::SwaggerUi;
 
 use crate::error::ApiError;
-use crate::http::{address_limit, observe, security_headers, timeout};
+use crate::http::{address_limit, base_path, observe, security_headers, timeout};
 use crate::openapi::{ApiDocument, DOCS_PATH, DOCUMENT_PATH, with_optional_bodies};
 use crate::state::AppState;
 use crate::{console, routes, schema_gate};
@@ -38,10 +38,12 @@ pub fn router(state: AppState, cors: Option<CorsLayer>) -> Router {
         Some(cors) => router.layer(cors),
         None => router,
     };
-    router
+    let prefix = state.console.base_path.clone();
+    let router = router
         .layer(from_fn_with_state(state.clone(), security_headers::add))
         .layer(from_fn(observe::observe))
-        .with_state(state)
+        .with_state(state);
+    base_path::accept(prefix, router)
 }
 
 /// `issues_sessions`: without Supabase Auth.

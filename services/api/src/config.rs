@@ -174,6 +174,10 @@ pub struct ConsoleArgs {
     #[arg(long, env = "API_GRAFANA_URL", default_value = "")]
     pub grafana_url: String,
 
+    /// URL of your copy of the documentation site. Empty: the console's help names the docs folder.
+    #[arg(long, env = "API_DOCS_URL", default_value = "")]
+    pub docs_url: String,
+
     /// Minutes after which the console signs out a person who does nothing.
     #[arg(long, env = "API_CONSOLE_IDLE_MINUTES", default_value = "480")]
     pub console_idle_minutes: NonZeroU32,

@@ -45,7 +45,7 @@ pub async fn answer(State(state): State<AppState>, request: Request) -> Response
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     let is_of_programs = OF_PROGRAMS.contains(&path.split('/').next().unwrap_or_default());
     let found = match is_read && !is_of_programs {
-        true => file_or_page(path, request.headers()),
+        true => file_or_page(path, &state.console.base_path, request.headers()),
         false => None,
     };
     let Some(mut found) = found else {
@@ -60,9 +60,9 @@ fn policy(state: &AppState) -> HeaderValue {
     state.console.policy.clone()
 }
 
-fn file_or_page(path: &str, asked: &HeaderMap) -> Option<Response> {
+fn file_or_page(path: &str, base_path: &str, asked: &HeaderMap) -> Option<Response> {
     let is_page = path.is_empty() || is_visited(path, asked);
-    files::answer(path, asked).or_else(|| is_page.then(|| page(asked)))
+    files::answer(path, asked).or_else(|| is_page.then(|| page(base_path, asked)))
 }
 
 /// Whether somebody wants to see this place, rather than a page something that belongs to it.
@@ -71,8 +71,11 @@ fn is_visited(path: &str, asked: &HeaderMap) -> bool {
     files::media_type(path).is_none() && taken.any(|it| it.starts_with("text/html"))
 }
 
-fn page(asked: &HeaderMap) -> Response {
-    let page = files::answer("index.html", asked);
+fn page(base_path: &str, asked: &HeaderMap) -> Response {
+    let page = match base_path {
+        "" => files::answer("index.html", asked),
+        _ => files::page_below(base_path),
+    };
     page.unwrap_or_else(|| (StatusCode::NOT_FOUND, NOT_BUILT).into_response())
 }
 

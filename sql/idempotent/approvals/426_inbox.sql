@@ -111,6 +111,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- strangers may have written what it is about; null when that is no work. cost_usd: what is asked
 -- for, or what a task or a run has cost. What the caller has put off comes with snoozed only, and
 -- with only_kind nothing of another kind. For everybody who may see approvals.
+-- lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
     after uuid default null, max_rows int default 50, snoozed boolean default false,
@@ -118,7 +119,8 @@ create function devart.inbox(
 )
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
-    objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz
+    objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
+    lacks_approvers boolean
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -144,7 +146,8 @@ begin
             else (select k.trust from devart.tasks k where k.id = w.id) end,
         devart_private.cost_of_item(w.id, w.kind, a),
         (select s.until from devart_private.snoozes s
-         where s.user_id = v_person and s.item_id = w.id and s.until > now())
+         where s.user_id = v_person and s.item_id = w.id and s.until > now()),
+        case when o.is_own then not devart_private.can_be_approved(a) else false end
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l

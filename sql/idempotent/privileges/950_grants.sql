@@ -85,7 +85,7 @@ grant execute on function
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust),
+        devart.task_trust, timestamptz, timestamptz, text),
     devart.find_agents(devart.agent_status, uuid, int),
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),

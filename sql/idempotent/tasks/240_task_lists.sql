@@ -202,13 +202,43 @@ set search_path = pg_catalog, pg_temp as $$
         > devart_private.expected_rows('select from devart.tasks t where ' || p_condition)
 $$;
 
--- Its form without trust, beside which calls would be ambiguous.
-drop function if exists devart.find_tasks(
-    text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int);
+-- The condition that a task was created, finished or charged (p_event) from p_since up to, but not
+-- including, p_until. Null without a bound. Errors: 22023 an unknown event.
+create or replace function devart_private.task_time_condition(
+    p_event text, p_since timestamptz, p_until timestamptz
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_template text := case coalesce(p_event, 'created')
+        when 'created' then 't.created_at >= %s and t.created_at < %s'
+        when 'finished' then 't.finished_at >= %s and t.finished_at < %s'
+        when 'charged' then 'exists (
+            select from devart.charges c
+            where c.task_id = t.id and c.kind in (''settle'', ''overage'', ''adjustment'')
+              and c.created_at >= %s and c.created_at < %s)' end;
+begin
+    if v_template is null then
+        perform devart_private.refuse_argument('event', 'must be created, finished or charged');
+    end if;
+    return case when num_nonnulls(p_since, p_until) > 0 then format(
+        v_template, coalesce(quote_literal(to_json(p_since) #>> '{}'), '''-infinity'''),
+        coalesce(quote_literal(to_json(p_until) #>> '{}'), '''infinity''')) end;
+end
+$$;
+
+-- Earlier signatures, which would make calls ambiguous.
+drop function if exists
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust);
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
 -- most max_rows (1 to 1000), of those before an id. q: words in the title. Operators see all.
--- Errors: 22023 max_rows out of range.
+-- since, until: the range in which the task was created, finished or charged, as event says.
+-- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
     q text default null,
     status devart.task_status default null,
@@ -218,7 +248,10 @@ create or replace function devart.find_tasks(
     flagged boolean default null,
     before uuid default null,
     max_rows int default 50,
-    trust devart.task_trust default null
+    trust devart.task_trust default null,
+    since timestamptz default null,
+    until timestamptz default null,
+    event text default 'created'
 )
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_mergejoin = off
@@ -232,6 +265,7 @@ declare
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
         't.workflow_run_id = ' || quote_literal(find_tasks.workflow_run_id),
         't.trust = ' || quote_literal(find_tasks.trust),
+        devart_private.task_time_condition(find_tasks.event, find_tasks.since, find_tasks.until),
         case find_tasks.flagged when true then 't.is_flagged' when false then 'not t.is_flagged' end
     ], null);
     v_own text := '(t.agent_id = ' || quote_literal(v_me)

@@ -91,7 +91,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the parts work: periodic work (seconds_since_success; put_off: rows that it met an error
--- with), bridges, and the outbox by topic. Errors of deliveries are for admins. Errors: 42501.
+-- with), bridges, sandbox runners, and the outbox by topic. Errors of deliveries are for admins.
+-- Errors: 42501.
 create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -104,6 +105,11 @@ begin
             'seconds_since_success', devart_private.seconds_since_maintenance(),
             'put_off', (select count(*) from devart_private.put_off_rows)),
         'bridges', devart_private.bridges(),
+        'sandbox_runners', (
+            select coalesce(jsonb_agg(jsonb_build_object(
+                'name', r.runner, 'is_alive', r.seen_at > now() - interval '1 minute',
+                'problem', r.trouble) order by r.runner), '[]')
+            from devart_private.sandbox_runners r),
         'outbox', (
             select coalesce(jsonb_agg(
                 case when v_sees_errors then to_jsonb(t)

@@ -7,6 +7,7 @@ mod inbox;
 mod ledger;
 mod overview;
 mod people;
+mod time_ranges;
 mod upkeep;
 
 use anyhow::Result;

@@ -177,3 +177,16 @@ async fn health_calls_no_function_for_each_message() -> Result<()> {
     assert!(calls[1] <= calls[0], "{calls:?}");
     Ok(())
 }
+
+#[tokio::test]
+async fn health_names_the_sandbox_runner_and_its_problem() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let lead = "select devart_private.lead_sandboxes('local', gen_random_uuid(), 'no bwrap', null)";
+    run_sql(&mut db.session().await?, lead.to_owned()).await?;
+    let client = api.client(db.person("viewer").await?);
+    let health = client.get("/api/health").await?.expect(200);
+    let expected = json!([{"name": "local", "is_alive": true, "problem": "no bwrap"}]);
+    assert_eq!(health["sandbox_runners"], expected);
+    Ok(())
+}

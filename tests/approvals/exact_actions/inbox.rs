@@ -75,3 +75,17 @@ async fn what_an_agent_asks_that_has_read_strangers_is_marked_though_its_task_is
     assert_eq!(marked, ("external".to_owned(), "internal".to_owned()));
     Ok(())
 }
+
+#[tokio::test]
+async fn a_lone_admin_is_told_that_no_other_user_can_approve() -> Result<()> {
+    let db = crate::support::Database::create().await?;
+    let mut session = db.session_as(db.person("admin").await?).await?;
+    let arguments = json!({"title": "mine", "needs_approval": true});
+    create(&mut session, arguments).await?;
+    let lacks = || sqlx::query_scalar::<_, bool>("select lacks_approvers from devart.inbox()");
+    db.person("viewer").await?;
+    assert!(lacks().fetch_one(&mut session).await?);
+    db.person("supervisor").await?;
+    assert!(!lacks().fetch_one(&mut session).await?);
+    Ok(())
+}

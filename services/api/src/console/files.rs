@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{Html, IntoResponse, Response};
 use include_dir::{Dir, include_dir};
 use sha2::{Digest, Sha256};
 
@@ -48,6 +48,14 @@ fn files_in(folder: &'static Dir<'static>) -> Vec<&'static include_dir::File<'st
 /// Whether there is a file at a path.
 pub fn has(path: &str) -> bool {
     FILES.contains_key(path)
+}
+
+/// `index.html` for a console that is served below `base_path`. The page is the only file with
+/// absolute paths; scripts and styles refer to each other by relative ones.
+pub fn page_below(base_path: &str) -> Option<Response> {
+    let page = String::from_utf8_lossy(FILES.get("index.html")?.bytes);
+    let page = page.replace("=\"/", &format!("=\"{base_path}/"));
+    Some(([(header::CACHE_CONTROL, "no-cache")], Html(page)).into_response())
 }
 
 /// The file at a path, compressed if the browser takes that, or the word that it has it already.

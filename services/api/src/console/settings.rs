@@ -25,6 +25,8 @@ pub struct Settings {
     supabase_anon_key: Option<String>,
     /// None: no dashboards are shown.
     grafana_url: Option<String>,
+    /// None: the documentation is not hosted.
+    docs_url: Option<String>,
     /// People who do nothing for so long are signed out.
     idle_minutes: NonZeroU32,
 }
@@ -34,6 +36,8 @@ pub struct Console {
     pub settings: Settings,
     /// Its Content-Security-Policy.
     pub policy: HeaderValue,
+    /// The path of `API_PUBLIC_URL` without a trailing slash: `/devart`, or empty.
+    pub base_path: String,
 }
 
 impl Console {
@@ -43,6 +47,9 @@ impl Console {
         let args = &config.console;
         let supabase = address("SUPABASE_URL", &config.supabase_url)?;
         let grafana = address("API_GRAFANA_URL", &args.grafana_url)?;
+        let docs = address("API_DOCS_URL", &args.docs_url)?;
+        let public = Url::parse(config.issuer.public_url.trim());
+        let base_path = public.as_ref().map_or("", Url::path).trim_end_matches('/');
         let key = args.supabase_anon_key.trim();
         ensure!(
             !is_for_servers(key),
@@ -57,9 +64,11 @@ impl Console {
                 },
                 supabase_url: supabase.map(String::from),
                 grafana_url: grafana.map(String::from),
+                docs_url: docs.map(String::from),
                 idle_minutes: args.console_idle_minutes,
             },
             policy: HeaderValue::from_str(&policy).context("an address is no text")?,
+            base_path: base_path.to_owned(),
         })
     }
 }

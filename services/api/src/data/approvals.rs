@@ -98,7 +98,7 @@ pub async fn inbox(
         "select ",
         approval_columns!(),
         ", item_id, kind, title, why, since, votes, decisions, objection,
-         item_trust::text as item_trust, item_cost_usd, snoozed_until
+         item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers
          from devart.inbox(after => "
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
@@ -113,7 +113,7 @@ pub async fn inbox(
         .push(
             ") as i (
                  item_id, kind, title, why, since, votes, decisions, objection, item_trust,
-                 item_cost_usd, snoozed_until)
+                 item_cost_usd, snoozed_until, lacks_approvers)
              left join devart.approvals a on id = item_id and kind = 'approval' where true",
         );
     page(db, query, filter.cursor, limit).await

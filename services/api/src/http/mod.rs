@@ -1,6 +1,7 @@
 //! What every endpoint shares: reading requests, paging, idempotency, limits and observation.
 
 pub mod address_limit;
+pub mod base_path;
 pub mod body;
 pub mod body_room;
 pub mod change;

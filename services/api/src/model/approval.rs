@@ -98,6 +98,8 @@ pub struct InboxItem {
     pub decisions: Vec<String>,
     /// Why you cannot approve it.
     pub objection: Option<String>,
+    /// Whether it is your own request and too few other users can approve it.
+    pub lacks_approvers: bool,
     /// What is asked for, or what a task or a run has cost.
     pub cost_usd: Option<Usd>,
     /// Until when you have put it off.
@@ -119,6 +121,7 @@ impl FromRow<'_, PgRow> for InboxItem {
             votes: row.try_get("votes")?,
             decisions: row.try_get("decisions")?,
             objection: row.try_get("objection")?,
+            lacks_approvers: row.try_get("lacks_approvers")?,
             cost_usd: row.try_get("item_cost_usd")?,
             snoozed_until: row.try_get("snoozed_until")?,
         })

@@ -91,8 +91,21 @@ pub struct WorkHour {
 pub struct SystemHealth {
     pub maintenance: PeriodicWork,
     pub bridges: Vec<BridgeHealth>,
+    /// Each sandbox runner that has ever connected.
+    pub sandbox_runners: Vec<RunnerHealth>,
     /// Each topic that has messages.
     pub outbox: Vec<OutboxTopic>,
+}
+
+/// A sandbox runner. All runners share the database login of the `kubernetes` bridge.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct RunnerHealth {
+    /// `kubernetes` or `local`.
+    pub name: String,
+    /// Whether it has reported in the last minute.
+    pub is_alive: bool,
+    /// Why it cannot start sandboxes. Null if it can.
+    pub problem: Option<String>,
 }
 
 /// What is done all the time: retries, leases, schedules, sums.

@@ -197,6 +197,13 @@ pub struct TaskFilter {
     pub trust: Option<Trust>,
     /// Words in the title.
     pub q: Option<String>,
+    /// Start of a time range, inclusive. See `event`.
+    pub since: Option<Timestamp>,
+    /// End of a time range, exclusive.
+    pub until: Option<Timestamp>,
+    /// What must have happened to the task in the range: `created` (the default), `finished` or
+    /// `charged`.
+    pub event: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
     /// `next_cursor` of the page before.
@@ -253,6 +260,9 @@ impl TaskFilter {
             || self.workflow_run_id.is_some()
             || self.flagged.is_some()
             || self.trust.is_some()
+            || self.since.is_some()
+            || self.until.is_some()
+            || self.event.is_some()
     }
 }
 
