@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use devart_mocks::telegram::StandIn;
+use devart_stack::bridges::BRIDGES;
 use serde_json::json;
 
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{charge, service};
-use crate::support::grafana::{Dashboard, text};
+use crate::support::grafana::{Dashboard, directory, text};
 use crate::support::promql::{Series, emitted, labels_of, metrics_of, shown};
 use crate::support::telegram::Bridge;
 use crate::support::wait::eventually;
@@ -36,7 +37,7 @@ fn every_metric_of_operations_is_one_that_the_code_emits() -> Result<()> {
 }
 
 /// What an API and a bridge show after an answer and an alert.
-async fn scrape() -> Result<Series> {
+async fn scrape() -> Result<[String; 2]> {
     let db = Database::create().await?;
     db.set("outbox_topics", json!(["telegram.alert"])).await?;
     let api = Api::start(&db).await?;
@@ -45,21 +46,69 @@ async fn scrape() -> Result<Series> {
     let bridge = Bridge::start(&db.bridge_url("telegram"), &telegram.url()).await?;
     let service = service(&db.owner, "model", "1").await?;
     charge(&db.owner, service, "1", None).await?;
-    let mut series = eventually("the bridge shows its delivery and the outbox", async || {
-        let series = shown(&bridge.metrics().await.ok()?);
+    let of_bridge = eventually("the bridge shows its delivery and the outbox", async || {
+        let page = bridge.metrics().await.ok()?;
+        let series = shown(&page);
         ["devart_outbox_delivered_total", "devart_outbox_depth"]
             .iter()
             .all(|name| series.contains_key(*name))
-            .then_some(series)
+            .then_some(page)
     })
     .await;
-    series.extend(shown(&api.anonymous.get("/metrics").await?.text));
-    Ok(series)
+    Ok([of_bridge, api.anonymous.get("/metrics").await?.text])
+}
+
+#[test]
+fn every_metric_has_help_text() -> Result<()> {
+    let mut described = BTreeSet::new();
+    for line in include_str!("../../services/kit/src/metrics.tsv").lines() {
+        let fields: Vec<&str> = line.split('\t').collect();
+        match fields[..] {
+            [_, _, ""] => panic!("no help text: {line}"),
+            [name, "counter" | "gauge", _] => described.extend([name.to_owned()]),
+            [name, "histogram", _] => {
+                described.extend(["bucket", "count", "sum"].map(|it| format!("{name}_{it}")));
+            }
+            _ => panic!("malformed line: {line}"),
+        }
+    }
+    let mut emitted = emitted()?;
+    emitted.retain(|name| name.starts_with("devart_"));
+    let unmatched: Vec<_> = emitted.symmetric_difference(&described).collect();
+    assert!(
+        unmatched.is_empty(),
+        "metrics.tsv and the code differ: {unmatched:?}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn running_parts_export_help_text_with_each_metric() -> Result<()> {
+    for page in scrape().await? {
+        let names = |marker: &str| -> Vec<String> {
+            let lines = page.lines().filter_map(|line| line.strip_prefix(marker));
+            let names = lines.filter_map(|line| line.split(' ').next());
+            names.map(str::to_owned).collect()
+        };
+        assert!(!names("# TYPE ").is_empty(), "{page}");
+        assert_eq!(names("# HELP "), names("# TYPE "));
+    }
+    Ok(())
+}
+
+#[test]
+fn prometheus_scrapes_every_bridge() -> Result<()> {
+    let configuration = std::fs::read_to_string(directory().join("prometheus.yml"))?;
+    for bridge in &BRIDGES {
+        let target = format!("\"127.0.0.1:{}\"", bridge.port);
+        assert!(configuration.contains(&target), "{}", bridge.part);
+    }
+    Ok(())
 }
 
 #[tokio::test]
 async fn running_parts_show_the_series_and_labels_that_operations_asks_for() -> Result<()> {
-    let series = scrape().await?;
+    let series: Series = scrape().await?.iter().flat_map(|it| shown(it)).collect();
     let mut missing = BTreeSet::new();
     for query in Dashboard::named("operations.json")?.queries() {
         let expression = text(&query.target["expr"]);

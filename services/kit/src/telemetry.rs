@@ -16,6 +16,9 @@ const DURATION_BUCKETS: &[f64] = &[
 /// How often the recorder folds its samples; without it they pile up between scrapes.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
+/// Name, type and help text of every metric, separated by tabs.
+const METRICS: &str = include_str!("metrics.tsv");
+
 /// Installs the log subscriber of this process.
 ///
 /// # Errors
@@ -47,6 +50,7 @@ pub fn init_metrics() -> anyhow::Result<PrometheusHandle> {
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), DURATION_BUCKETS)?
         .install_recorder()
         .context("cannot install the metrics recorder")?;
+    describe_metrics();
     let upkeep = handle.clone();
     tokio::spawn(async move {
         let mut interval = tokio::time::interval(UPKEEP_INTERVAL);
@@ -56,6 +60,19 @@ pub fn init_metrics() -> anyhow::Result<PrometheusHandle> {
         }
     });
     Ok(handle)
+}
+
+/// Registers the help texts. A process only exports those of the metrics that it records.
+fn describe_metrics() {
+    for line in METRICS.lines() {
+        let fields: Vec<&'static str> = line.split('\t').collect();
+        match fields[..] {
+            [name, "counter", help] => metrics::describe_counter!(name, help),
+            [name, "gauge", help] => metrics::describe_gauge!(name, help),
+            [name, "histogram", help] => metrics::describe_histogram!(name, help),
+            _ => tracing::warn!("malformed line in metrics.tsv: {line}"),
+        }
+    }
 }
 
 /// `RUST_LOG=` in an environment file means "not set", not "log nothing".
