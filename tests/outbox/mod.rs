@@ -8,6 +8,7 @@ mod growth;
 mod leases;
 mod operators;
 mod permissions;
+mod registration;
 mod restart;
 mod rows;
 mod sidecar;

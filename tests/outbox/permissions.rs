@@ -15,6 +15,7 @@ const CALLS: &[&str] = &[
     "select devart_private.extend_outbox('{topic}', '{1}', array[gen_random_uuid()], '30 s')",
     "select devart_private.return_outbox('{topic}', '{1}', array[gen_random_uuid()])",
     "select devart_private.outbox_depth('{topic}')",
+    "select devart_private.register_topic('{topic}')",
 ];
 
 async fn may(session: &mut PgConnection, sql: &str) -> Result<bool> {

@@ -129,12 +129,15 @@ impl Sidecar {
         endpoint::serve(self.args.bind, metrics, ready, routes, self.places).await
     }
 
-    /// Delivers one topic until the process is asked to stop.
+    /// Enables one topic and delivers it until the process is asked to stop.
     ///
     /// # Errors
     /// When the role may not deliver it.
     pub async fn deliver<H: OutboxHandler>(&self, handler: H) -> anyhow::Result<()> {
         let (database, shutdown) = (self.database.clone(), self.shutdown.clone());
+        self.args.outbox.validate()?;
+        let registering = outbox::register_topic(&database.pool, H::TOPIC);
+        shutdown.run_until_cancelled(registering).await;
         outbox::run(database, handler, self.args.outbox, shutdown).await
     }
 

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use devart_kit::db::{self, OneTrip};
+use devart_kit::outbox::{OutboxHandler, register_topic};
 use sqlx::PgPool;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until, timeout};
@@ -20,6 +21,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::connection::{Broker, BrokerWatch};
 use crate::deletions::Deletions;
 use crate::failure::{Harm, harm};
+use crate::handler::TaskMessages;
 use crate::route::Route;
 use crate::topology::Found;
 
@@ -131,6 +133,8 @@ struct Lane {
 
 impl Lanes {
     async fn run(mut self, mut brokers: BrokerWatch, interval: Duration) {
+        // Until the topic is enabled, the first check could not notify agents of waiting tasks.
+        register_topic(&self.pool, TaskMessages::TOPIC).await;
         let mut deletions = Deletions::default();
         loop {
             let broker = brokers.borrow_and_update().clone();

@@ -64,6 +64,19 @@ begin
 end
 $$;
 
+-- Enables a topic for the bridge that delivers it. Each bridge calls this when it starts.
+-- Errors: 42501 another bridge's topic.
+create or replace function devart_private.register_topic(p_topic text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_bridge_of(p_topic);
+    if not devart_private.setting('outbox_topics') ? p_topic then
+        perform devart_private.enable_topic(p_topic);
+    end if;
+end
+$$;
+
 -- The number of the lock of a key (devart_private.take_lock). No search_path of its own, so that it
 -- becomes part of the query that calls it.
 create or replace function devart_private.outbox_key_lock(p_topic text, p_key text)

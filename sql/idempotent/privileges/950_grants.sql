@@ -268,7 +268,7 @@ begin
                 devart_private.extend_outbox(text, bigint[], uuid[], interval),
                 devart_private.return_outbox(text, bigint[], uuid[]),
                 devart_private.outbox_depth(text), devart_private.is_ready(),
-                devart_private.readiness(text[])
+                devart_private.readiness(text[]), devart_private.register_topic(text)
                 to %I', v_role);
     end loop;
 end

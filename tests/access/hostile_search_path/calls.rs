@@ -224,6 +224,7 @@ pub const CALLS: &[(&str, &str)] = &[
             devart_private.return_outbox('telegram.alert', array[c.id], array[c.lease_token])
         from devart_private.claim_outbox('telegram.alert', 1, '1 minute') c"),
     ("service_role", "select devart_private.outbox_depth('telegram.alert')"),
+    ("service_role", "select devart_private.register_topic('telegram.alert')"),
     ("service_role", "select devart_private.outbox_topics()"),
     ("service_role", "select devart_private.buried_outbox_ids('telegram.alert')"),
     ("service_role", "select devart_private.replay_outbox('telegram.alert', array[r.id])

@@ -18,6 +18,7 @@ mod keep;
 mod observe;
 mod options;
 mod outcome;
+mod register;
 mod settle;
 mod sight;
 mod store;
@@ -38,6 +39,7 @@ pub use handler::{Delivery, HandlerError, OutboxHandler};
 use hands::Hands;
 pub use options::OutboxOptions;
 use outcome::Settled;
+pub use register::register_topic;
 use store::Store;
 use worker::Worker;
 

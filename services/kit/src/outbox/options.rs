@@ -67,7 +67,7 @@ impl Default for OutboxOptions {
 impl OutboxOptions {
     /// # Errors
     /// When an option is out of bounds; names it.
-    pub(super) fn validate(&self) -> anyhow::Result<()> {
+    pub(crate) fn validate(&self) -> anyhow::Result<()> {
         anyhow::ensure!(
             (1..=1000).contains(&self.batch_size),
             "the outbox batch size must be 1 to 1000, not {}",
