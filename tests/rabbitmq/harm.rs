@@ -228,3 +228,25 @@ async fn the_queue_of_a_lane_that_is_no_more_goes_when_it_is_empty() -> Result<(
     push.queues.wait_for_some("tasks.todo.old").await;
     Ok(())
 }
+
+#[tokio::test]
+async fn the_bridge_is_not_ready_while_no_lane_works() -> Result<()> {
+    let db = database().await?;
+    let broker = Broker::shared().await?;
+    let queues = Queues::open(&broker).await?;
+    queues
+        .make_exchange("devart.tasks", lapin::ExchangeKind::Fanout)
+        .await?;
+    create_many(&db.owner, 1).await?;
+    let mut bridge = Bridge::launch(&db.bridge_url("rabbitmq"), &broker, &[])?;
+    let reason = eventually("the bridge reports it", async || {
+        bridge.readiness().await.filter(|it| it.contains("no lane"))
+    })
+    .await;
+    assert!(reason.contains("devart.tasks"), "{reason}");
+    assert!(!bridge.is_ready().await);
+    queues.delete_exchange("devart.tasks").await?;
+    bridge.wait_until_ready().await;
+    queues.wait_for_some("tasks.todo").await;
+    Ok(())
+}

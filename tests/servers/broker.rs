@@ -63,6 +63,15 @@ impl Broker {
         Self::launch(dir, &id, "", None).await
     }
 
+    /// A node of its own that runs the RabbitMQ of a conda environment.
+    pub async fn start_from(environment: &Path) -> Result<Self> {
+        let (dir, id) = make_dir()?;
+        let mut broker = Self::prepare(dir, &id, "", None)?;
+        broker.node.use_environment(environment);
+        broker.resume().await?;
+        Ok(broker)
+    }
+
     /// A node of its own that asks an API which agents to let in.
     pub async fn start_asking(agents: &AgentLogins) -> Result<Self> {
         let (dir, id) = make_dir()?;
@@ -130,22 +139,31 @@ impl Broker {
         configuration: &str,
         tls: Option<(u16, PathBuf)>,
     ) -> Result<Self> {
+        let mut broker = Self::prepare(dir, id, configuration, tls)?;
+        broker.resume().await?;
+        Ok(broker)
+    }
+
+    fn prepare(
+        dir: PathBuf,
+        id: &str,
+        configuration: &str,
+        tls: Option<(u16, PathBuf)>,
+    ) -> Result<Self> {
         let ports = ports()?;
         let node = RabbitMq::init(&dir, id, ports, PASSWORD)?;
         let file = dir.join("rabbitmq.conf");
         let text = std::fs::read_to_string(&file)?;
         // Rewritten in place, so that it still belongs to the node's user.
         std::fs::write(file, format!("{text}{configuration}"))?;
-        let mut broker = Self {
+        Ok(Self {
             _guard: guard_of(&dir, ports.epmd)?,
             dir,
             ports,
             node,
             process: None,
             tls,
-        };
-        broker.resume().await?;
-        Ok(broker)
+        })
     }
 
     /// The address of the node's usual virtual host.

@@ -1,6 +1,6 @@
 //! The connection to the broker: re-established, with backoff, whenever it is lost.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
@@ -37,6 +37,7 @@ pub struct Broker {
     virtual_host: String,
     connection: Arc<Connection>,
     lost: CancellationToken,
+    lane_error: Mutex<Option<String>>,
 }
 
 impl Broker {
@@ -54,6 +55,7 @@ impl Broker {
             virtual_host: address.vhost.clone(),
             connection,
             lost,
+            lane_error: Mutex::default(),
         })
     }
 
@@ -83,6 +85,22 @@ impl Broker {
     /// Whether the broker, out of memory or disk space, takes nothing from anybody.
     pub fn is_blocked(&self) -> bool {
         self.connection.status().blocked()
+    }
+
+    /// The broker's error, if no lane had a usable queue at the last check.
+    pub fn lane_error(&self) -> Option<String> {
+        self.lane_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    /// Records the result of a check of all lanes.
+    pub fn set_lane_error(&self, error: Option<String>) {
+        *self
+            .lane_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = error;
     }
 
     /// Gives the connection up, for somebody found that it does not work.

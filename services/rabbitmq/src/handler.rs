@@ -195,7 +195,10 @@ impl OutboxHandler for TaskMessages {
             Some(broker) if broker.is_blocked() => {
                 "RabbitMQ takes no messages: it is short of memory or disk space"
             }
-            Some(_) => return None,
+            Some(broker) => {
+                let error = broker.lane_error()?;
+                return Some(format!("no lane has a usable queue in RabbitMQ: {error}"));
+            }
             None => "RabbitMQ cannot be reached",
         };
         Some(trouble.to_owned())

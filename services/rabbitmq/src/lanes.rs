@@ -224,9 +224,12 @@ impl Lanes {
             None => {
                 self.lost.settle(&lanes, &reported);
                 let keys = lanes.iter().map(|lane| lane.routing_key.clone()).collect();
-                let unusable = self.compare(broker, lanes).await?;
+                let count = lanes.len();
+                let mut unusable = self.compare(broker, lanes).await?;
                 self.compared = Some(keys);
-                metrics::gauge!("devart_rabbitmq_unusable_queues").set(f64::from(unusable));
+                metrics::gauge!("devart_rabbitmq_unusable_queues").set(unusable.len() as f64);
+                let is_all = unusable.len() == count;
+                broker.set_lane_error(unusable.pop().filter(|_| is_all));
                 self.remove_retired(broker).await
             }
             Some(only) => {
@@ -248,10 +251,10 @@ impl Lanes {
             .await
     }
 
-    /// Makes queues that are missing and invites where invitations are. Gives how many queues cannot
-    /// be used.
-    async fn compare(&self, broker: &Broker, lanes: Vec<Lane>) -> anyhow::Result<u32> {
-        let mut unusable: u32 = 0;
+    /// Makes queues that are missing and invites where invitations are. Returns the broker's error
+    /// for each queue that cannot be used.
+    async fn compare(&self, broker: &Broker, lanes: Vec<Lane>) -> anyhow::Result<Vec<String>> {
+        let mut unusable = Vec::new();
         let mut uninvited = Vec::new();
         for lane in lanes {
             let route = Route::Lane(lane.routing_key.clone());
@@ -259,7 +262,7 @@ impl Lanes {
                 Ok(found) => found,
                 // One bad queue keeps no other lane waiting.
                 Err(error) if harm(&error, broker.is_connected()) != Harm::Connection => {
-                    unusable += 1;
+                    unusable.push(error.to_string());
                     let queue = route.queue();
                     tracing::warn!(queue, %error, "the queue {queue} cannot be used: {error}");
                     continue;
@@ -309,9 +312,13 @@ impl Lanes {
         }
         if !gone.is_empty() {
             sqlx::query("select devart_private.forget_retired_lanes($1)")
-                .bind(gone)
+                .bind(&gone)
                 .execute(OneTrip::Alone(&self.pool))
                 .await?;
+        }
+        // A lane that came back during the deletion may have lost a message with its queue.
+        for lane in gone {
+            self.lost.report(lane);
         }
         Ok(())
     }

@@ -15,10 +15,8 @@ const INVITATION_LIFETIME_MS: u32 = 24 * 60 * 60 * 1000;
 pub enum QueueType {
     /// Before RabbitMQ 4, whose replicated queues have no priorities.
     Classic,
-    /// Before RabbitMQ 4.3: they tell critical tasks from all others, and let others through now
-    /// and then.
-    QuorumOfTwoPriorities,
-    /// From RabbitMQ 4.3 on: each priority goes before the lower ones.
+    /// From RabbitMQ 4 on. Priorities are built in, and `x-max-priority` is refused. Before 4.3 a
+    /// queue only distinguishes critical tasks from all others.
     Quorum,
 }
 
@@ -27,7 +25,6 @@ impl QueueType {
     pub fn of(version: (u32, u32)) -> Self {
         match version {
             (..4, _) => Self::Classic,
-            (4, ..3) => Self::QuorumOfTwoPriorities,
             _ => Self::Quorum,
         }
     }
@@ -39,10 +36,9 @@ impl QueueType {
         match route {
             Route::Lane(_) => {
                 arguments.number("x-message-ttl", INVITATION_LIFETIME_MS);
-                if self != Self::QuorumOfTwoPriorities {
+                if self == Self::Classic {
                     arguments.number("x-max-priority", HIGHEST_PRIORITY);
-                }
-                if self != Self::Classic {
+                } else {
                     // An agent without a free hand gives messages back, and that is no failure.
                     arguments.number("x-delivery-limit", -1);
                 }
@@ -65,7 +61,7 @@ impl QueueType {
     fn name(self) -> &'static str {
         match self {
             Self::Classic => "classic",
-            Self::QuorumOfTwoPriorities | Self::Quorum => "quorum",
+            Self::Quorum => "quorum",
         }
     }
 }
@@ -129,8 +125,8 @@ mod tests {
             // A quorum queue of these refuses to be made with it.
             ((4, 0), "quorum", false),
             ((4, 2), "quorum", false),
-            ((4, 3), "quorum", true),
-            ((5, 0), "quorum", true),
+            ((4, 3), "quorum", false),
+            ((5, 0), "quorum", false),
         ] {
             let queues = QueueType::of(version);
             let made_of = argument(queues, &lane, "x-queue-type");

@@ -160,34 +160,38 @@ impl Topology {
         self.declare(&mut looking, route).await
     }
 
-    /// Deletes the lane's queue, unless something is in it or somebody consumes from it. Gives
-    /// whether it is gone.
+    /// Deletes the lane's queue unless it has messages or consumers. Returns whether it is gone.
+    ///
+    /// Quorum queues respond to `if-unused` and `if-empty` by closing the connection, so this checks
+    /// first and then deletes unconditionally. A message that arrives in between is lost.
     ///
     /// # Errors
     /// When the broker refuses for another reason, or is gone.
     pub async fn remove_unused(&self, lane: &str) -> lapin::Result<bool> {
         let mut looking = self.looking.lock().await;
         let queue = Route::Lane(lane.to_owned()).queue();
-        let options = QueueDeleteOptions {
-            if_unused: true,
-            if_empty: true,
-            ..QueueDeleteOptions::default()
+        // If the lane comes back, its queue is declared again.
+        self.known().remove(&queue);
+        let passive = QueueDeclareOptions {
+            passive: true,
+            ..QueueDeclareOptions::default()
         };
         let channel = looking.take().await?;
-        match channel.queue_delete(queue.clone().into(), options).await {
-            Ok(_) => {
-                looking.put_back(channel);
-                // Should its lane come back: not lost, but to be made.
-                self.known().remove(&queue);
-                tracing::info!(
-                    queue,
-                    "deleted the queue {queue}, which nobody needs any more"
-                );
-                Ok(true)
-            }
-            Err(error) if is_in_use(&error) => Ok(false),
-            Err(error) => Err(error),
+        let found = channel.queue_declare(queue.clone().into(), passive, FieldTable::default());
+        let is_unused = match found.await {
+            Ok(found) => found.message_count() == 0 && found.consumer_count() == 0,
+            Err(error) if is_not_found(&error) => return Ok(true),
+            Err(error) if is_soft(&error, &AMQPSoftError::RESOURCELOCKED) => return Ok(false),
+            Err(error) => return Err(error),
+        };
+        if is_unused {
+            channel
+                .queue_delete(queue.clone().into(), QueueDeleteOptions::default())
+                .await?;
+            tracing::info!(queue, "deleted the unused queue {queue}");
         }
+        looking.put_back(channel);
+        Ok(is_unused)
     }
 
     /// Notes that the queues on the route may be gone.
@@ -302,11 +306,6 @@ async fn bind(channel: &Channel, route: &Route) -> lapin::Result<()> {
             FieldTable::default(),
         )
         .await
-}
-
-/// Whether a queue was not deleted since it has messages or consumers, or somebody holds it.
-fn is_in_use(error: &lapin::Error) -> bool {
-    is_soft(error, &AMQPSoftError::RESOURCELOCKED) || is_otherwise(error)
 }
 
 /// Whether the broker says that what was declared is there, and not as it was declared.

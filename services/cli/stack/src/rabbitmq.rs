@@ -64,6 +64,8 @@ pub struct RabbitMq {
     dir: PathBuf,
     id: String,
     ports: NodePorts,
+    /// A conda environment to run instead of Debian's package.
+    environment: Option<PathBuf>,
 }
 
 impl RabbitMq {
@@ -75,6 +77,7 @@ impl RabbitMq {
             dir: dir.to_owned(),
             id: id.to_owned(),
             ports,
+            environment: None,
         };
         node.user.make_dir(dir, 0o700)?;
         node.user
@@ -83,6 +86,11 @@ impl RabbitMq {
         node.write("env.conf", "")?;
         node.write("enabled_plugins", PLUGINS)?;
         Ok(node)
+    }
+
+    /// Runs the server and the Erlang of this conda environment.
+    pub fn use_environment(&mut self, environment: &Path) {
+        self.environment = Some(environment.to_owned());
     }
 
     fn write(&self, name: &str, text: &str) -> Result<()> {
@@ -105,7 +113,16 @@ impl RabbitMq {
 
     /// The command that runs the node in the foreground.
     pub fn server_command(&self) -> Command {
-        let mut command = self.program(SERVER);
+        let mut command = match &self.environment {
+            None => self.program(SERVER),
+            Some(environment) => {
+                let root = environment.display();
+                let mut command =
+                    self.program(&format!("{root}/lib/rabbitmq/sbin/rabbitmq-server"));
+                command.env("PATH", format!("{root}/bin:/usr/bin:/bin"));
+                command
+            }
+        };
         // With input allowed the script becomes the Erlang machine instead of staying above it as a
         // shell that would have to pass signals on; -noinput then takes the input away again.
         command.env("RABBITMQ_ALLOW_INPUT", "1").arg("-noinput");

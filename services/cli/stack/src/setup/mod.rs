@@ -16,7 +16,7 @@ pub mod kubernetes;
 mod lacking;
 mod no_servers;
 pub mod node;
-mod open_cache;
+pub mod open_cache;
 pub mod packages;
 pub mod pgbouncer;
 pub mod pgvector;
