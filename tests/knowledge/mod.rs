@@ -5,6 +5,7 @@ mod documents;
 mod embedding;
 mod import;
 mod judged;
+mod model_choice;
 mod money;
 mod newcomer;
 mod official_client;

@@ -4,9 +4,15 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Parser;
+use devart_core::feature_hashing::DIMENSIONS;
 use devart_kit::sidecar::SidecarArgs;
 use devart_kit::strong_secret::require_token;
 use secrecy::{ExposeSecret, SecretString};
+
+use crate::local;
+
+/// The model of last resort, which needs no files.
+pub(crate) const HASHING: &str = "feature-hashing";
 
 /// OpenAI itself.
 const OFFICIAL: &str = "https://api.openai.com/v1";
@@ -15,7 +21,10 @@ const MODEL: &str = "text-embedding-ada-002";
 const SERVICE: &str = "embeddings";
 
 /// What a million tokens of its models cost, in US dollars.
-const PRICES: [(&str, &str); 3] = [
+const PRICES: [(&str, &str); 5] = [
+    // These run in this process, even if there is a provider.
+    (local::NAME, "0"),
+    (HASHING, "0"),
     ("text-embedding-ada-002", "0.10"),
     ("text-embedding-3-small", "0.02"),
     ("text-embedding-3-large", "0.13"),
@@ -39,9 +48,16 @@ pub struct Config {
     #[arg(long, env = "OPENAI_PROXY_URL", hide_env_values = true)]
     pub openai_proxy_url: Option<SecretString>,
 
-    /// The model there. Its vectors may have up to 1536 numbers.
-    #[arg(long, env = "OPENAI_EMBEDDING_MODEL", default_value = MODEL)]
+    /// The embedding model: one of the provider's, all-MiniLM-L6-v2 or feature-hashing. Default:
+    /// text-embedding-ada-002 with a provider, otherwise the best local one. Naming another model
+    /// than the current one re-embeds the knowledge base.
+    #[arg(long, env = "OPENAI_EMBEDDING_MODEL", default_value = "")]
     pub openai_embedding_model: String,
+
+    /// The vector length to request, up to 1536, for a model whose vectors are longer by default.
+    /// Not needed for text-embedding-3-large.
+    #[arg(long, env = "OPENAI_EMBEDDING_DIMENSIONS", default_value = "")]
+    pub openai_embedding_dimensions: String,
 
     /// What a million tokens of it cost, in US dollars. Known for OpenAI's own models; 0 for a
     /// server of your own. Becomes the first price of the service; later ones are set there.
@@ -67,6 +83,8 @@ pub struct Outside {
     pub key: Option<SecretString>,
     pub proxy: Option<SecretString>,
     pub model: String,
+    /// The vector length to request from that model.
+    pub dimensions: Option<usize>,
     /// As a decimal number.
     pub usd_per_million_tokens: String,
 }
@@ -86,16 +104,35 @@ impl Config {
         if let Some(key) = &key {
             require_token("OPENAI_API_KEY", key.expose_secret(), url)?;
         }
-        let model = self.openai_embedding_model.trim();
-        let model = if model.is_empty() { MODEL } else { model }.to_owned();
+        let model = self.named_model().unwrap_or(MODEL).to_owned();
         let usd_per_million_tokens = self.price(&model)?;
         Ok(Some(Outside {
             url: url.to_owned(),
             key,
             proxy: given(&self.openai_proxy_url),
             model,
+            dimensions: self.dimensions()?,
             usd_per_million_tokens,
         }))
+    }
+
+    /// The model that the operator asked for, if any.
+    pub fn named_model(&self) -> Option<&str> {
+        Some(self.openai_embedding_model.trim()).filter(|name| !name.is_empty())
+    }
+
+    fn dimensions(&self) -> anyhow::Result<Option<usize>> {
+        let given = self.openai_embedding_dimensions.trim();
+        if given.is_empty() {
+            return Ok(None);
+        }
+        let number = given
+            .parse::<usize>()
+            .ok()
+            .filter(|it| (1..=DIMENSIONS).contains(it));
+        number.map(Some).with_context(|| {
+            format!("OPENAI_EMBEDDING_DIMENSIONS must be a number from 1 to {DIMENSIONS}")
+        })
     }
 
     /// The name of the service that pays.
@@ -190,6 +227,20 @@ mod tests {
         assert_eq!(price("0").as_deref(), Some("0"));
         for nonsense in ["much", "nan", "-1", "1e3", "1e9"] {
             assert_eq!(price(nonsense), None, "{nonsense}");
+        }
+    }
+
+    #[test]
+    fn dimensions_must_fit_into_the_database() {
+        let dimensions = |text: &str| {
+            parse(&["--openai-embedding-dimensions", text])
+                .dimensions()
+                .ok()
+        };
+        assert_eq!(dimensions(" "), Some(None));
+        assert_eq!(dimensions("1536"), Some(Some(1536)));
+        for wrong in ["0", "3072", "many"] {
+            assert_eq!(dimensions(wrong), None, "{wrong}");
         }
     }
 }

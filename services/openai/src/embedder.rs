@@ -7,13 +7,13 @@ use devart_core::feature_hashing::{self, DIMENSIONS};
 use tokio::task::spawn_blocking;
 
 use crate::batch::{Batch, Input, Outcome, PutOff};
-use crate::config::Config;
+use crate::config::{Config, HASHING};
 use crate::local::{self, Model};
 use crate::provider::Provider;
 use crate::store::Offer;
 
-/// What the last resort is called.
-const HASHING: &str = "feature-hashing";
+/// The model of the mock provider. Like those of feature hashing, its vectors are placeholders.
+const MOCK: &str = "stand-in";
 
 /// Texts that are sent at once.
 const MOST_OUTSIDE: u16 = 256;
@@ -57,12 +57,27 @@ impl Embedder {
             model: OnceLock::new(),
         };
         let free_models = vec![local::NAME.to_owned(), HASHING.to_owned()];
+        let named = config.named_model();
+        anyhow::ensure!(
+            named != Some(local::NAME) || local.model().is_some(),
+            "OPENAI_EMBEDDING_MODEL is {}, but OPENAI_MODEL_DIR does not contain its files",
+            local::NAME
+        );
         let (model, models) = match &outside {
             // Also those that it had before.
             Some(outside) => (outside.model.clone(), None),
-            None if local.model().is_some() => (local::NAME.to_owned(), Some(free_models.clone())),
+            None if local.model().is_some() => {
+                let model = named.filter(|it| *it == HASHING).unwrap_or(local::NAME);
+                (model.to_owned(), Some(free_models.clone()))
+            }
             None => (HASHING.to_owned(), Some(vec![HASHING.to_owned()])),
         };
+        // A default only upgrades: placeholders to anything, the local model to a provider's.
+        let replaces = (named != Some(model.as_str())).then(|| {
+            let local = outside.is_some().then_some(local::NAME);
+            let models = [HASHING, MOCK].into_iter().chain(local);
+            models.map(str::to_owned).collect::<Vec<_>>()
+        });
         let usd_per_million_tokens = outside
             .as_ref()
             .map(|outside| outside.usd_per_million_tokens.clone());
@@ -73,6 +88,7 @@ impl Embedder {
                 free_models,
                 service: config.service().to_owned(),
                 usd_per_million_tokens,
+                replaces,
             },
             provider: outside.map(Provider::new).transpose()?,
             local,

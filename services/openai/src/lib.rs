@@ -22,13 +22,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Parser;
+use devart_kit::endpoint::ReadyCheck;
+use devart_kit::outbox::OutboxHandler;
 use devart_kit::sidecar::Sidecar;
-use tokio_util::task::AbortOnDropHandle;
 
 use config::Config;
 use embedder::Embedder;
 use handler::Embeddings;
-use store::Store;
+use store::{Offer, Store};
 
 /// How often the database is told what embeds, until it has heard it.
 const BETWEEN_ATTEMPTS: Duration = Duration::from_secs(1);
@@ -47,25 +48,61 @@ pub async fn main() -> anyhow::Result<()> {
 }
 
 /// Embeds until the process is asked to stop. Needs neither a provider nor the database to be up.
-async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
+async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let embedder = Arc::new(Embedder::new(config)?);
-    let store = Store::new(sidecar.database.pool.clone());
-    let telling = tell(store.clone(), Arc::clone(&embedder));
-    let _telling = AbortOnDropHandle::new(tokio::spawn(telling));
-    let handler = Embeddings::new(embedder, store, sidecar.shutdown.clone());
-    sidecar.run(handler).await
+    let (offer, store) = (embedder.offer(), Store::new(sidecar.database.pool.clone()));
+    let handler = Arc::new(Embeddings::new(
+        embedder,
+        store.clone(),
+        sidecar.shutdown.clone(),
+    ));
+    let asked = Arc::clone(&handler);
+    let trouble: ReadyCheck = Arc::new(move || {
+        let handler = Arc::clone(&asked);
+        Box::pin(async move { handler.trouble().await })
+    });
+    let _endpoint = sidecar.open(trouble).await?;
+    // Before any work: this process may be unable to embed with the previous model.
+    let selected = sidecar
+        .shutdown
+        .run_until_cancelled(select_model(&store, &offer));
+    selected.await.transpose()?;
+    sidecar.deliver(handler).await
 }
 
-/// Says what embeds from now on. At the first start of an installation there is no schema yet.
-async fn tell(store: Store, embedder: Arc<Embedder>) {
+/// Makes the offered model the current one. At the first start of an installation there is no schema
+/// yet, so this retries.
+///
+/// # Errors
+/// When the database refuses the model or a setting.
+async fn select_model(store: &Store, offer: &Offer) -> anyhow::Result<()> {
+    let model = offer.model.as_str();
     let mut attempts = 0_u64;
-    while let Err(error) = store.use_embedder(&embedder.offer()).await {
+    while let Err(error) = store.use_embedder(offer).await {
+        if let Some(refusal) = error.as_database_error() {
+            let (code, reason) = (refusal.code().unwrap_or_default(), refusal.message());
+            match &*code {
+                "55000" => anyhow::bail!(
+                    "{reason}. To keep the stored vectors, restore the settings of their model \
+                     (OPENAI_MODEL_DIR for {}, otherwise OPENAI_API_KEY, OPENAI_BASE_URL and \
+                     OPENAI_EMBEDDING_MODEL). To re-embed everything, set \
+                     OPENAI_EMBEDDING_MODEL={model}",
+                    local::NAME
+                ),
+                // Another bridge's login, which the outbox worker reports.
+                "42501" => return Ok(()),
+                code if code.starts_with("22") || code == "23514" => {
+                    anyhow::bail!("the database refused the embedding settings: {reason}")
+                }
+                _ => {}
+            }
+        }
         attempts += 1;
         if attempts.is_multiple_of(60) {
-            tracing::warn!(%error, "the database has not taken yet what embeds: {error}");
+            tracing::warn!(%error, "cannot select the embedding model yet: {error}");
         }
         tokio::time::sleep(BETWEEN_ATTEMPTS).await;
     }
-    let model = embedder.offer().model;
     tracing::info!(model, "knowledge is embedded by {model}");
+    Ok(())
 }

@@ -1,5 +1,6 @@
 //! OpenAI, or whoever speaks like it: `POST embeddings` with up to 256 texts.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use devart_core::feature_hashing::DIMENSIONS;
@@ -35,6 +36,12 @@ pub struct Provider {
     api: HttpClient,
     /// An empty one for a server that asks for none.
     key: SecretString,
+    model: String,
+    /// The vector length to request from that model.
+    dimensions: Option<usize>,
+    /// A model whose vectors were too long, and the error. Further requests would be billed and
+    /// discarded, so none is sent until the bridge restarts with other settings.
+    unusable: OnceLock<(String, String)>,
 }
 
 /// What a call came to.
@@ -44,6 +51,8 @@ enum Answer {
     Vectors(Vec<Option<Vec<f32>>>, Tokens),
     /// At least one of the texts will not be taken.
     Refused(String),
+    /// The vectors were billed, but are longer than the database holds.
+    TooLong(String, Tokens),
     /// It may work later.
     Failed {
         reason: String,
@@ -87,19 +96,52 @@ impl Provider {
         Ok(Self {
             api: HttpClient::new(&outside.url, options)?,
             key: outside.key.unwrap_or_default(),
+            model: outside.model,
+            dimensions: outside.dimensions,
+            unusable: OnceLock::new(),
         })
+    }
+
+    /// The `dimensions` of a request. Most models refuse the parameter, so it is sent only if needed.
+    fn dimensions(&self, model: &str) -> Option<usize> {
+        let configured = self.dimensions.filter(|_| model == self.model);
+        // Proxies add prefixes, as in openai/text-embedding-3-large.
+        configured.or(model
+            .contains("text-embedding-3-large")
+            .then_some(DIMENSIONS))
     }
 
     /// Embeds texts by one request. When it is refused, they come again with fewer others each time,
     /// so that one bad text keeps none of the others (return_embeddings).
     pub async fn embed(&self, batch: &Batch, inputs: Vec<Input>) -> Outcome {
-        let (answer, is_replay) = self.ask(batch, &inputs).await;
+        let (answer, is_replay) = match self.unusable.get() {
+            Some((model, reason)) if *model == batch.model => {
+                (Answer::TooLong(reason.clone(), Tokens::Counted(0)), false)
+            }
+            _ => self.ask(batch, &inputs).await,
+        };
         match answer {
             Answer::Vectors(vectors, tokens) => Outcome {
                 tokens,
                 is_replay,
                 ..told_apart(inputs, vectors)
             },
+            Answer::TooLong(reason, tokens) => {
+                self.unusable
+                    .get_or_init(|| (batch.model.clone(), reason.clone()));
+                Outcome {
+                    put_off: Some(PutOff {
+                        digests: digests(inputs),
+                        reason,
+                        pause: Some(LONG_PAUSE),
+                        is_busy: false,
+                        is_open: false,
+                    }),
+                    tokens,
+                    is_replay,
+                    ..Outcome::default()
+                }
+            }
             Answer::Refused(reason) if inputs.len() == 1 => Outcome::refused(inputs, &reason),
             Answer::Refused(reason) => Outcome {
                 put_off: Some(PutOff {
@@ -134,7 +176,10 @@ impl Provider {
     /// What comes of a request, and whether it is only said again.
     async fn ask(&self, batch: &Batch, inputs: &[Input]) -> (Answer, bool) {
         let texts: Vec<&str> = inputs.iter().map(|input| input.text.as_str()).collect();
-        let body = json!({"model": batch.model, "input": texts, "encoding_format": "float"});
+        let mut body = json!({"model": batch.model, "input": texts, "encoding_format": "float"});
+        if let Some(dimensions) = self.dimensions(&batch.model) {
+            body["dimensions"] = json!(dimensions);
+        }
         let key = batch.idempotency_key.as_deref();
         let sent = self.api.post_json_as("embeddings", &body, &self.key, key);
         let (answer, is_replay) = match sent.await {
@@ -149,7 +194,7 @@ impl Provider {
             Answer::Vectors(..) => "embedded",
             Answer::Refused(_) => "refused",
             Answer::Failed { is_busy: true, .. } => "busy",
-            Answer::Failed { .. } => "failed",
+            Answer::Failed { .. } | Answer::TooLong(..) => "failed",
         };
         metrics::counter!("devart_openai_requests_total", "outcome" => outcome).increment(1);
         (answer, is_replay)
@@ -280,20 +325,23 @@ fn vectors(body: &[u8], inputs: &[Input]) -> Answer {
     if !indexes.eq(0..inputs.len()) {
         return failed("the provider answered with vectors of other texts".to_owned());
     }
+    let tokens = reply.usage.as_ref().and_then(|usage| usage.total_tokens);
+    let tokens = Tokens::Counted(counted(tokens, inputs));
     if let Some(longest) = reply.data.iter().map(|datum| datum.embedding.len()).max()
         && longest > DIMENSIONS
     {
-        return failed(format!(
-            "the model makes vectors of {longest} numbers, and {DIMENSIONS} are the most: choose another"
-        ));
+        let reason = format!(
+            "the model returns vectors of {longest} numbers, and the limit is {DIMENSIONS}. Set \
+             OPENAI_EMBEDDING_DIMENSIONS={DIMENSIONS} or choose another model, then restart the bridge"
+        );
+        return Answer::TooLong(reason, tokens);
     }
-    let tokens = reply.usage.and_then(|usage| usage.total_tokens);
     let vectors: Vec<_> = reply.data.into_iter().map(usable).collect();
     // That is not for one of the texts.
     if vectors.len() > 1 && vectors.iter().all(Option::is_none) {
         return failed(NO_VECTOR.to_owned());
     }
-    Answer::Vectors(vectors, Tokens::Counted(counted(tokens, inputs)))
+    Answer::Vectors(vectors, tokens)
 }
 
 /// What can be compared with others.
@@ -400,11 +448,12 @@ mod tests {
             r#"{{"data": [{{"index": 0, "embedding": [{}]}}]}}"#,
             vec!["1"; DIMENSIONS + 1].join(",")
         );
+        let too_long = answer(200, None, &long);
+        assert!(matches!(too_long, Answer::TooLong(_, Tokens::Counted(3))));
         for body in [
             "<html>",
             r#"{"data": []}"#,
             r#"{"data": [{"index": 1, "embedding": [1]}]}"#,
-            &long,
         ] {
             assert_eq!(pause(200, None, body), Some((300, false)), "{body:.60}");
         }

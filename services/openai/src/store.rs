@@ -36,6 +36,8 @@ pub struct Offer {
     pub free_models: Vec<String>,
     pub service: String,
     pub usd_per_million_tokens: Option<String>,
+    /// The models whose stored vectors it may replace; none for any.
+    pub replaces: Option<Vec<String>>,
 }
 
 type Result<T> = std::result::Result<T, sqlx::Error>;
@@ -47,12 +49,13 @@ impl Store {
 
     /// Says what embeds from now on.
     pub async fn use_embedder(&self, offer: &Offer) -> Result<()> {
-        sqlx::query("select devart_private.use_embedder($1, $2, $3, $4, $5::numeric / 1000000)")
+        sqlx::query("select devart_private.use_embedder($1, $2, $3, $4, $5::numeric / 1000000, $6)")
             .bind(&offer.model)
             .bind(&offer.models)
             .bind(&offer.free_models)
             .bind(&offer.service)
             .bind(&offer.usd_per_million_tokens)
+            .bind(&offer.replaces)
             .execute(OneTrip::Alone(&self.pool))
             .await
             .map(drop)

@@ -126,15 +126,20 @@ $$;
 -- Another model than before has all vectors recreated in the background: searches go on with old
 -- ones until all are there (renew_vectors). What was refused is tried once more: it may have been a
 -- setting that was wrong.
--- Errors: 42501 another login.
+-- replaces: the models whose vectors this one may replace; null for any, when the operator has
+-- named it. A missing setting must not re-embed the knowledge base.
+-- Errors: 42501 another login, 55000 it would replace the vectors of another model.
+drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric);
 create or replace function devart_private.use_embedder(
-    model text, models text[], free_models text[], service text, usd_per_token numeric
+    model text, models text[], free_models text[], service text, usd_per_token numeric,
+    replaces text[] default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_before devart_private.embedder;
     v_service_id uuid;
+    v_stored text;
 begin
     perform devart_private.require_bridge_of('openai.embedding');
     perform devart_private.take_lock(hashtext('devart embedder'));
@@ -143,6 +148,16 @@ begin
             use_embedder.service, use_embedder.usd_per_token);
     end if;
     select s.* into v_before from devart_private.embedder s for update;
+    if v_before.model <> use_embedder.model and use_embedder.replaces is not null then
+        select k.embedding_model into v_stored from devart.knowledge_base k
+        where k.embedding is not null
+          and k.embedding_model <> all (use_embedder.replaces || use_embedder.model)
+        limit 1;
+        if found then
+            raise exception 'the knowledge base is embedded with %, but the settings select %',
+                v_stored, use_embedder.model using errcode = '55000';
+        end if;
+    end if;
     insert into devart_private.embedder as s (model, models, free_models, service_id)
     values (
         use_embedder.model, use_embedder.models, use_embedder.free_models, v_service_id)

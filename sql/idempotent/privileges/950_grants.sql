@@ -299,7 +299,7 @@ grant execute on function
 
 -- The bridge that embeds takes texts and brings vectors
 grant execute on function
-    devart_private.use_embedder(text, text[], text[], text, numeric),
+    devart_private.use_embedder(text, text[], text[], text, numeric, text[]),
     devart_private.claim_embeddings(boolean, int, interval),
     devart_private.store_embeddings(text, bytea[], real[], uuid, bigint, boolean),
     devart_private.return_embeddings(text, bytea[], text, boolean, float8, boolean, boolean)

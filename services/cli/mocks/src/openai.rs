@@ -277,6 +277,7 @@ impl Book {
         }
         let dimensions = match trouble {
             Some(Trouble::Dimensions(number)) => Some(number),
+            _ if asked.model == "text-embedding-3-large" => asked.dimensions.or(Some(3072)),
             _ => asked.dimensions,
         };
         let answer = match self.vectors(asked, dimensions) {

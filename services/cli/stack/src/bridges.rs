@@ -53,6 +53,7 @@ pub static BRIDGES: [Bridge; 5] = [
         takes: &[
             "OPENAI_API_KEY",
             "OPENAI_BASE_URL",
+            "OPENAI_EMBEDDING_DIMENSIONS",
             "OPENAI_EMBEDDING_MODEL",
             "OPENAI_PROXY_URL",
             "OPENAI_SERVICE",
