@@ -2,7 +2,7 @@
 
 use crate::fence::{Fence, fences};
 
-/// For a comment, a review, and what a check says.
+/// In characters for a comment or a review, in bytes for the summary of a check.
 pub const LONGEST: usize = 65_535;
 
 const NOTE: &str = "*(The rest is left out: GitHub takes no longer text.)*";
@@ -40,6 +40,12 @@ pub fn cut(text: &str, most: usize) -> String {
     let end = Open::after(kept, &fences).closing();
     let cut = format!("{}{end}\n\n{NOTE}", kept.trim_end_matches('\n'));
     cut.chars().take(most).collect()
+}
+
+/// Like [`cut`], for a limit in bytes.
+pub fn cut_to_bytes(text: &str, most: usize) -> String {
+    // `cut` replaces the last of these characters with ASCII, which takes no more bytes.
+    cut(text, characters(&text[..text.floor_char_boundary(most)]))
 }
 
 /// A text behind which others may stand: with an end for what it leaves open, which would hide them.
@@ -421,6 +427,18 @@ mod tests {
         let text = "````\n".to_owned() + &"line\n".repeat(100);
         for room in 0..120 {
             cut_to(&text, room);
+        }
+    }
+
+    #[test]
+    fn a_limit_in_bytes_holds_for_any_script() {
+        for line in ["plain\n", "Gebühr\n", "退款", "```\n🎉 ok\n"] {
+            let text = line.repeat(100);
+            assert_eq!(cut_to_bytes(&text, text.len()), text);
+            for most in 300..text.len() {
+                let cut = cut_to_bytes(&text, most);
+                assert!(cut.len() <= most && cut.ends_with(NOTE), "{most}: {cut}");
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! What is read from pull requests and written on them: from the database to a stand-in for GitHub and
 //! back, through the real bridge.
 
+mod check_texts;
 mod comments;
 mod crashes;
 mod deliveries;

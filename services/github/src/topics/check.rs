@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
-use hyper::{Method, Uri};
+use hyper::{Method, StatusCode, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::access::Access;
 use crate::github::{Github, Identity};
 use crate::just_made::JustMade;
 use crate::markdown::{self, LONGEST, short};
-use crate::refusal::Refusal;
+use crate::refusal::{Kind, Refusal};
 use crate::repository::Repository;
 
 /// GitHub's limit for what a commit status says.
@@ -200,7 +200,7 @@ impl Check {
             "name": self.kind, "status": self.status,
             "output": {
                 "title": short(title, LONGEST_TITLE),
-                "summary": markdown::cut(summary, LONGEST),
+                "summary": markdown::cut_to_bytes(summary, LONGEST),
             },
         });
         if self.status == Status::Completed {
@@ -221,12 +221,22 @@ impl Check {
             self.repository,
             encoded(&self.head_sha)
         );
+        // GitHub refuses four-byte characters here, such as emoji.
         let title = self.title.as_deref().unwrap_or_default();
+        let title = title.replace(|it: char| it.len_utf8() == 4, "");
         let body = json!({
             "state": self.state(), "context": self.kind, "target_url": self.details_url(),
-            "description": short(title, LONGEST_DESCRIPTION),
+            "description": short(title.trim(), LONGEST_DESCRIPTION),
         });
-        access.change(Method::POST, &path, &body).await
+        let changed = access.change(Method::POST, &path, &body).await;
+        changed.map_err(|mut refusal| {
+            if refusal.kind == Kind::Never(StatusCode::FORBIDDEN) {
+                refusal.words.push_str(
+                    ". GITHUB_BRIDGE_TOKEN needs the permission \"Commit statuses: write\"",
+                );
+            }
+            refusal
+        })
     }
 
     /// Nothing that has ended is left without one.

@@ -275,8 +275,8 @@ impl World {
                 "Invalid request. A completed check run has a conclusion.",
             );
         }
-        if summary.chars().count() > LONGEST_TEXT {
-            return Reply::refusal(422, "Invalid request. Only 65535 characters are allowed.");
+        if summary.len() > 65_535 {
+            return Reply::refusal(422, "summary exceeds a maximum bytesize of 65535");
         }
         let new = self.next_id();
         let checks = self.checks.entry(repository.to_owned()).or_default();
