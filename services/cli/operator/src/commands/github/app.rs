@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use devart_common::output;
+use devart_common::{output, random};
 use serde_json::{Value, json};
 use url::{Host, Url};
 
@@ -20,6 +20,9 @@ pub struct AppManifest {
     /// The organization that is to own it; you when left out
     #[arg(long, value_parser = organization)]
     organization: Option<String>,
+    /// The App's name, which must be unique across GitHub; devart with a random suffix when left out
+    #[arg(long, value_parser = app_name)]
+    name: Option<String>,
     /// Print the manifest itself, as GitHub's "Register a GitHub App from a manifest" wants it
     #[arg(long)]
     json: bool,
@@ -27,7 +30,7 @@ pub struct AppManifest {
 
 /// Tells how to make the App.
 pub fn show(it: &AppManifest) -> Result<()> {
-    let manifest = manifest(&public_address(it.url.as_ref())?)?;
+    let manifest = manifest(&public_address(it.url.as_ref())?, it.name.as_deref())?;
     if it.json {
         say!("{}", output::json(&manifest));
         return Ok(());
@@ -79,9 +82,11 @@ fn public_address(given: Option<&Url>) -> Result<String> {
 }
 
 /// The manifest of the App that delivers to the API at this address.
-fn manifest(address: &str) -> Result<Value> {
+fn manifest(address: &str, name: Option<&str>) -> Result<Value> {
     let mut manifest: Value = serde_json::from_str(MANIFEST).context("the App's manifest")?;
     let hook = format!("{address}/api/webhooks/github");
+    let unique = || format!("devart-{}", random::word(6).to_lowercase());
+    manifest["name"] = json!(name.map_or_else(unique, str::to_owned));
     manifest["url"] = json!(address);
     manifest["hook_attributes"] = json!({"url": hook, "active": true});
     Ok(manifest)
@@ -122,6 +127,13 @@ fn form(manifest: &Value, pages: &str, organization: Option<&str>) -> Result<Url
     Ok(form)
 }
 
+fn app_name(text: &str) -> Result<String, String> {
+    match text.trim().chars().count() {
+        1..=34 => Ok(text.trim().to_owned()),
+        _ => Err("GitHub allows 1 to 34 characters".to_owned()),
+    }
+}
+
 /// As GitHub names organizations.
 fn organization(text: &str) -> Result<String, String> {
     let is_name = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
@@ -137,7 +149,7 @@ mod tests {
 
     #[test]
     fn github_has_the_app_filled_in() {
-        let manifest = manifest("https://devart.example.org").expect("a manifest");
+        let manifest = manifest("https://devart.example.org", None).expect("a manifest");
         let form = form(&manifest, "https://github.com", Some("acme")).expect("an address");
         assert!(
             form.as_str()
@@ -181,5 +193,16 @@ mod tests {
         assert_eq!(pages(Some("https://api.github.com/")), "https://github.com");
         let server = pages(Some("https://git.example.org/api/v3"));
         assert_eq!(server, "https://git.example.org");
+    }
+
+    #[test]
+    fn each_app_gets_a_name_of_its_own() {
+        let name = |given: Option<&str>| {
+            manifest("https://a.example", given).expect("a manifest")["name"].clone()
+        };
+        assert_ne!(name(None), name(None));
+        assert_eq!(name(Some("Acme reviews")), "Acme reviews");
+        assert!(app_name(&"x".repeat(34)).is_ok());
+        assert!(app_name(&"x".repeat(35)).is_err());
     }
 }
