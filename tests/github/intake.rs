@@ -5,7 +5,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{World, event};
-use crate::support::queue::{claim, complete, create, status};
+use crate::support::queue::{claim, complete, create, fail, status};
 use crate::support::run_sql;
 
 fn with(mut payload: Value, pointer: &str, value: Value) -> Value {
@@ -459,5 +459,25 @@ async fn a_deleted_repository_needs_no_review() -> Result<()> {
     let deleted = json!({"action": "deleted", "repository": repository});
     world.deliver("repository", deleted).await?;
     assert_eq!(status(&world.db.owner, claim.task_id).await?, "CANCELLED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn reopening_retries_a_failed_review_each_time() -> Result<()> {
+    for action in ["reopened", "ready_for_review"] {
+        let world = World::create().await?;
+        let mut review = world.under_review(1, "a").await?;
+        for _ in 0..3 {
+            fail(&world.db.owner, &review, false).await?;
+            assert_eq!(status(&world.db.owner, review.task_id).await?, "FAILED");
+            // With the same updated_at each time.
+            let (answer, reason) = world.tell(event(1, action, "a", 2)?).await?;
+            assert_eq!(answer, "accepted", "{reason}");
+            review = world.take().await?;
+        }
+        complete(&world.db.owner, &review).await?;
+        let replayed = world.tell(event(1, action, "a", 2)?).await?;
+        assert_eq!(replayed.0, "duplicate");
+    }
     Ok(())
 }

@@ -461,3 +461,21 @@ async fn a_workflow_that_cannot_start_leaves_no_pull_request_without_a_review() 
     assert!(runs(&db).await?.is_empty());
     Ok(())
 }
+
+#[tokio::test]
+async fn a_pull_request_with_nul_is_reviewed_with_the_character_replaced() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let mut payload: Value = serde_json::from_str(PAYLOAD).context("the payload")?;
+    payload["pull_request"]["title"] = json!("a\0title");
+    payload["pull_request"]["body"] = json!("a\0body that quotes \\u0000");
+    payload["pull_request"]["labels"] = json!([{"na\0me": "\0"}]);
+    let answer = tell(&api, "1", &payload.to_string()).await?;
+    assert_eq!(answer["status"], "accepted", "{answer}");
+    let task: Value = sqlx::query_scalar("select payload from devart.tasks")
+        .fetch_one(&db.owner)
+        .await?;
+    assert_eq!(task["title"], "a\u{fffd}title");
+    assert_eq!(task["body"], "a\u{fffd}body that quotes \\u0000");
+    Ok(())
+}

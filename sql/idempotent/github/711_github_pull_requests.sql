@@ -199,6 +199,21 @@ begin
 end
 $$;
 
+-- Whether the newest review of the pull request's head ended without a result.
+create or replace function devart_private.last_review_failed(
+    p_pull_request devart_private.pull_requests
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.state_of_work(l) in ('failed', 'timed_out', 'cancelled')
+        from devart_private.github_links l
+        where l.pull_request_id = p_pull_request.id and l.head_sha = p_pull_request.head_sha
+        order by l.id desc limit 1), false);
+end
+$$;
+
 -- What comes of a pull request's event.
 create or replace function devart_private.take_pull_request(p_payload jsonb, p_subject text)
 returns jsonb language plpgsql
@@ -217,6 +232,12 @@ begin
     select * into v_followed from devart_private.follow_pull_request(p_payload);
     if v_followed.why_not is not null then
         return devart_private.github_answer('ignored', v_followed.why_not);
+    end if;
+    -- Reopening is how users retry a review, and two such events can have the same subject.
+    if v_action in ('reopened', 'ready_for_review')
+       and devart_private.last_review_failed(v_followed.pull_request) then
+        update devart_private.webhook_deliveries d set subject = null
+        where d.source = 'github' and d.subject = p_subject and d.status = 'accepted';
     end if;
     return devart_private.ask_for_review(
         v_followed.pull_request, (v_followed.pull_request).about, p_subject);

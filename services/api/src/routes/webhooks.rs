@@ -129,7 +129,7 @@ async fn receive(
         Ok(payload) => {
             let received = data::webhooks::receive_github(pool, delivery_id, event, &payload, None);
             match received.await.map_err(ApiError::from) {
-                // A text with a NUL, say, which the database has no room for.
+                // A payload that is nested too deeply, for example.
                 Err(error) if is_refusal(&error) => error,
                 received => return received,
             }
@@ -199,7 +199,26 @@ impl Encoding {
 
 fn parse(json: &[u8]) -> ApiResult<Value> {
     serde_json::from_slice(json)
+        .map(without_nul)
         .map_err(|error| ApiError::malformed(format!("the payload is not JSON: {error}")))
+}
+
+/// Replaces NUL, which Postgres cannot store, with U+FFFD. The sender cannot correct a delivery.
+fn without_nul(value: Value) -> Value {
+    let replace = |text: String| text.replace('\0', "\u{fffd}");
+    match value {
+        Value::String(text) => Value::String(replace(text)),
+        Value::Array(items) => Value::Array(items.into_iter().map(without_nul).collect()),
+        Value::Object(members) => {
+            let members = members.into_iter();
+            Value::Object(
+                members
+                    .map(|(key, it)| (replace(key), without_nul(it)))
+                    .collect(),
+            )
+        }
+        other => other,
+    }
 }
 
 fn required<'a>(headers: &'a HeaderMap, name: &str) -> ApiResult<&'a str> {
