@@ -270,3 +270,19 @@ async fn a_session_is_itself_again_after_it_acted_for_somebody() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn updates_are_handled_and_confirmed_after_their_ids_restart_lower() -> Result<()> {
+    let it = Alerting::start().await?;
+    let _bridge = it.bridge().await?;
+    for first_id in [900_000_000, 5_000] {
+        it.telegram.restart_update_ids(first_id);
+        let (person, _) = it.linked("viewer").await?;
+        assert!(person.ask("/status").await.starts_with("▶️ nothing"));
+        eventually("the update is confirmed", async || {
+            (it.telegram.unconfirmed_updates() == 0).then_some(())
+        })
+        .await;
+    }
+    Ok(())
+}

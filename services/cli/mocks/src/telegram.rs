@@ -260,6 +260,16 @@ impl StandIn {
         self.book.press(person, message, button)
     }
 
+    /// Gives the next update this id, as Telegram may after a quiet week.
+    pub fn restart_update_ids(&self, first: i64) {
+        self.book.people.restart_ids(first);
+    }
+
+    /// How many updates the bot has not confirmed.
+    pub fn unconfirmed_updates(&self) -> usize {
+        self.book.people.unconfirmed()
+    }
+
     /// Tells the bot of anything.
     pub fn tell(&self, update: Value) {
         self.book.people.tell(update);

@@ -39,7 +39,8 @@ struct Poller {
     /// Who we are among the processes of this bot.
     holder: Uuid,
     wait: Duration,
-    /// The first update that is not done.
+    /// Confirms the last batch; 0 when there is nothing to confirm. It must not be kept any longer:
+    /// after a quiet week Telegram restarts its ids at random, possibly below it.
     offset: i64,
 }
 
@@ -96,6 +97,7 @@ impl Poller {
             .await
             .context("asking the database whose turn it is")?
         {
+            self.offset = 0;
             return Ok(false);
         }
         match self.bot.news(self.offset, self.wait).await {
@@ -117,14 +119,13 @@ impl Poller {
 
     /// One after the other, as they were done. With the next question Telegram forgets them.
     async fn take(&mut self, updates: &[Value]) -> anyhow::Result<()> {
-        let first = self.offset;
         for update in updates {
             self.intake.take_patiently(update).await;
-            if let Some(id) = update_id(update) {
-                self.offset = self.offset.max(id.saturating_add(1));
-            }
         }
-        if !updates.is_empty() && self.offset == first {
+        let newest = updates.iter().filter_map(update_id).max();
+        let next = newest.map_or(0, |id| id.saturating_add(1));
+        let previous = std::mem::replace(&mut self.offset, next);
+        if !updates.is_empty() && (newest.is_none() || next == previous) {
             bail!("Telegram tells the same again, or without its number");
         }
         Ok(())

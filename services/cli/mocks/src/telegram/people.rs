@@ -107,13 +107,26 @@ impl People {
         }
     }
 
-    /// Confirms what is before the offset.
+    /// Gives the next update this id, as Telegram may after a quiet week.
+    pub fn restart_ids(&self, first: i64) {
+        self.state().last_id = first - 1;
+    }
+
+    /// How many updates the bot has not confirmed.
+    pub fn unconfirmed(&self) -> usize {
+        self.state().waiting.len()
+    }
+
+    /// Confirms what is before the offset. Telegram ignores one that is far beyond its newest update.
     fn begin_to_ask(&self, offset: i64) -> u64 {
         let mut state = self.state();
         let id = |update: &Value| update["update_id"].as_i64();
-        state
-            .waiting
-            .retain(|update| id(update).is_none_or(|id| id >= offset));
+        let newest = state.waiting.iter().filter_map(id).max();
+        if newest.is_some_and(|newest| offset <= newest.saturating_add(11)) {
+            state
+                .waiting
+                .retain(|update| id(update).is_none_or(|id| id >= offset));
+        }
         state.asker += 1;
         state.asker
     }
