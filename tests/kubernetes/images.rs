@@ -1,7 +1,8 @@
 //! Whoever names an image gets what its name meant when the sandbox was made.
 
 use anyhow::Result;
-use devart_tests::kubernetes::node::MISSING_IMAGE;
+use devart_tests::kubernetes::node::{CACHED_IMAGE, MISSING_IMAGE};
+use kube::api::ListParams;
 use serde_json::json;
 
 use super::bridge::Bridge;
@@ -60,5 +61,34 @@ async fn a_bridge_that_dies_while_it_looks_at_an_image_leaves_the_rest_to_the_ne
         world.becomes(id, "TERMINATED").await;
         world.bury(next).await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tag_is_resolved_by_the_registry() -> Result<()> {
+    let world = World::create().await?;
+    let _bridge = world.bridge().await?;
+    world.running(json!({"image": "tests/any:1"})).await?;
+    let looks = ListParams::default().labels("devart/look-at-image=true");
+    let looks = world.pods().list(&looks).await?.items;
+    assert_eq!(looks.len(), 1);
+    assert_eq!(
+        json!(looks[0])["spec"]["containers"][0]["imagePullPolicy"],
+        "Always"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_image_that_only_the_node_has_still_runs() -> Result<()> {
+    let world = World::create().await?;
+    let _bridge = world.bridge().await?;
+    let id = world.running(json!({"image": CACHED_IMAGE})).await?;
+    let pod = json!(world.pods().get(&id.to_string()).await?);
+    let image = pod["spec"]["containers"][0]["image"].as_str();
+    assert!(
+        image.is_some_and(|it| it.starts_with(CACHED_IMAGE)),
+        "{pod}"
+    );
     Ok(())
 }

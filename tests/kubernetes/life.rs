@@ -197,3 +197,15 @@ async fn why_agent_sandbox_makes_no_pod_is_told_and_nothing_stays_behind() -> Re
     world.until_nothing_is_left().await;
     Ok(())
 }
+
+#[tokio::test]
+async fn user_namespaces_can_be_switched_off() -> Result<()> {
+    let world = World::create().await?;
+    let _bridge = world
+        .bridge_with(&[("KUBERNETES_USER_NAMESPACES", "off")])
+        .await?;
+    let id = world.running(json!({})).await?;
+    let pod = json!(world.pods().get(&id.to_string()).await?);
+    assert_ne!(pod["spec"]["hostUsers"], false);
+    Ok(())
+}

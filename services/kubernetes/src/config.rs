@@ -9,6 +9,8 @@ use devart_kit::strong_secret::require_secret;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use secrecy::{ExposeSecret, SecretString};
 
+use crate::user_namespaces::UserNamespaces;
+
 const NAMESPACE: &str = "devart-sandboxes";
 
 /// By the makers of Kubernetes, for tests of clusters: it can tell whether an address is reached.
@@ -42,6 +44,11 @@ pub struct Config {
     /// network policies. "none": it is not found out.
     #[arg(long, env = "KUBERNETES_PROBE_IMAGE", default_value = PROBE_IMAGE)]
     pub kubernetes_probe_image: String,
+
+    /// Whether pods run in a user namespace (hostUsers: false): auto, on or off. auto uses one if
+    /// every node supports it. Set off if volumes are on NFS.
+    #[arg(long, env = "KUBERNETES_USER_NAMESPACES", default_value = "auto")]
+    pub kubernetes_user_namespaces: UserNamespaces,
 
     /// The cluster ends pods that are older, whoever is away. Sandboxes cannot be extended beyond
     /// it.

@@ -24,6 +24,7 @@ use crate::notes::Notes;
 use crate::policies;
 use crate::refusal::{if_allowed, in_words};
 use crate::surroundings;
+use crate::user_namespaces::UserNamespaces;
 
 const WHILE_GOOD: Duration = Duration::from_secs(60);
 const WHILE_BAD: Duration = Duration::from_secs(3);
@@ -50,6 +51,7 @@ pub struct Ground {
     pool: PgPool,
     storage_class: Option<String>,
     probe_image: Option<String>,
+    user_namespaces: UserNamespaces,
     /// None before the first look.
     found: watch::Sender<Option<Found>>,
 }
@@ -88,6 +90,7 @@ impl Ground {
             pool,
             storage_class: config.storage_class().map(str::to_owned),
             probe_image: config.probe_image().map(str::to_owned),
+            user_namespaces: config.kubernetes_user_namespaces,
             found: watch::Sender::new(None),
         }
     }
@@ -157,7 +160,7 @@ impl Ground {
             is_ours: foreign.is_none() && (notes.is_some() || self.found().is_ours),
             trouble: missing.or(foreign),
             volumes: self.volumes().await?,
-            has_own_users: nodes.is_some_and(|it| !it.is_empty() && it.iter().all(can_give_users)),
+            has_own_users: self.user_namespaces.are_used_on(&nodes.unwrap_or_default()),
             policies: notes.map(|it| it.policies).unwrap_or_default(),
             openings: policies::openings(&policies),
             own: own.map(Into::into),
@@ -267,16 +270,6 @@ fn too_slow() -> RunnerError {
     RunnerError::Later(words.to_owned())
 }
 
-fn can_give_users(node: &Node) -> bool {
-    let status = node.status.as_ref();
-    let mut handlers = status
-        .iter()
-        .flat_map(|it| it.runtime_handlers.iter().flatten());
-    let usual = handlers.find(|it| it.name.as_ref().is_none_or(|it| it.is_empty()));
-    let features = usual.and_then(|it| it.features.as_ref());
-    features.is_some_and(|it| it.user_namespaces == Some(true))
-}
-
 impl Default for Found {
     fn default() -> Self {
         Self {
@@ -336,25 +329,7 @@ impl Found {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
-
     use super::*;
-
-    #[test]
-    fn a_node_says_whether_it_can_give_pods_users_of_their_own() {
-        let node = |handlers: Value| -> Node {
-            let status = json!({"status": {"runtimeHandlers": handlers}});
-            serde_json::from_value(status).expect("a node")
-        };
-        let can = json!({"userNamespaces": true});
-        assert!(can_give_users(&node(
-            json!([{"name": "", "features": can}])
-        )));
-        assert!(!can_give_users(&node(
-            json!([{"name": "runsc", "features": can}])
-        )));
-        assert!(!can_give_users(&node(json!([]))));
-    }
 
     #[test]
     fn what_was_not_tried_is_not_claimed() {

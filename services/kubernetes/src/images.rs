@@ -4,6 +4,9 @@
 //! The bridge knows neither the registries nor who may pull from them; nodes do. So it has a node
 //! pull what a name means, for a pod that ends at once, and say the digest. That pod is there while
 //! somebody waits for it, and for a while longer, for all sandboxes that name the same image.
+//!
+//! The node asks the registry each time, since the tag may have been pushed again. Only if that fails
+//! does a second pod use the node's cache, which may hold an image that no registry has.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -63,6 +66,20 @@ pub fn look(image: &str, runtime_class: Option<&str>, has_own_users: bool) -> Va
     pod
 }
 
+/// Like [`look`], but the node ignores its cache and asks the registry. Returns the pod with its id.
+pub fn registry_look(
+    image: &str,
+    runtime_class: Option<&str>,
+    has_own_users: bool,
+) -> (Uuid, Value) {
+    // No image has a space in its name.
+    let id = look_id(&format!("registry {image}"), runtime_class);
+    let mut pod = look(image, runtime_class, has_own_users);
+    pod["metadata"]["name"] = json!(id);
+    pod["spec"]["containers"][0]["imagePullPolicy"] = json!("Always");
+    (id, pod)
+}
+
 /// What a look at an image has told.
 ///
 /// # Errors
@@ -87,8 +104,8 @@ pub struct Looks(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
-    /// For which look each sandbox waits, and when it asked last.
-    awaited: HashMap<Uuid, (Uuid, Instant)>,
+    /// When a sandbox last asked for a look, by sandbox and look.
+    awaited: HashMap<(Uuid, Uuid), Instant>,
     /// Since when looks have told what they can.
     told: HashMap<(Uuid, Option<String>), Instant>,
 }
@@ -96,12 +113,12 @@ struct Known {
 impl Looks {
     /// A sandbox waits for a look.
     pub fn wait(&self, sandbox: Uuid, look: Uuid, now: Instant) {
-        self.known().awaited.insert(sandbox, (look, now));
+        self.known().awaited.insert((sandbox, look), now);
     }
 
     /// It does so no more. Whoever asks for images and goes away must not fill the namespace.
     pub fn leave(&self, sandbox: Uuid) {
-        self.known().awaited.remove(&sandbox);
+        self.known().awaited.retain(|(it, _), _| *it != sandbox);
     }
 
     /// Those of these that are of no use any more.
@@ -111,8 +128,8 @@ impl Looks {
         let mut known = self.known();
         known
             .awaited
-            .retain(|_, (_, asked_at)| is_within(SILENCE, *asked_at));
-        let awaited: HashSet<Uuid> = known.awaited.values().map(|(look, _)| *look).collect();
+            .retain(|_, asked_at| is_within(SILENCE, *asked_at));
+        let awaited: HashSet<Uuid> = known.awaited.keys().map(|(_, look)| *look).collect();
         let before = std::mem::take(&mut known.told);
         let mut is_of_use = |id: Uuid, look: &SeenPod| {
             if !look.has_image {

@@ -36,6 +36,7 @@ mod sight;
 mod signature;
 mod small_pod;
 mod surroundings;
+mod user_namespaces;
 mod watched;
 
 use std::sync::Arc;

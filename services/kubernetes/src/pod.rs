@@ -38,6 +38,8 @@ pub struct SeenPod {
     pub looks_at_image: bool,
     /// Its image was there when it began.
     pub has_image: bool,
+    /// Its node tried to pull its image and failed.
+    pub has_pull_error: bool,
     generation: Option<i32>,
     phase: Phase,
     reason: Option<Words>,
@@ -140,6 +142,7 @@ impl From<Pod> for SeenPod {
             has_volume,
             looks_at_image,
             has_image: container.is_some_and(|it| !it.image_id.is_empty()),
+            has_pull_error: has_pull_error(state),
             generation,
             phase,
             reason: reason.map(|it| Words::from(&*it)),
@@ -253,6 +256,14 @@ fn why_waiting(status: &PodStatus, container: Option<&ContainerStateWaiting>) ->
     }
 }
 
+fn has_pull_error(state: Option<&ContainerState>) -> bool {
+    let reason = state.and_then(|it| it.waiting.as_ref()?.reason.as_deref());
+    matches!(
+        reason,
+        Some("ErrImagePull" | "ImagePullBackOff" | "RegistryUnavailable")
+    )
+}
+
 fn has_no_image(state: Option<&ContainerState>) -> bool {
     let Some(waiting) = state.and_then(|it| it.waiting.as_ref()) else {
         return false;
@@ -268,6 +279,10 @@ fn has_no_image(state: Option<&ContainerState>) -> bool {
 fn with(words: &str, message: &str) -> String {
     match message.trim() {
         "" => words.to_owned(),
+        // The runtime's error when a kernel or a file system cannot map user ids.
+        message if message.to_ascii_lowercase().contains("idmap") => {
+            format!("{words}; try KUBERNETES_USER_NAMESPACES=off: {message}")
+        }
         message => format!("{words}: {message}"),
     }
 }
@@ -465,5 +480,17 @@ mod tests {
         let (phase, reason) = told(evicted);
         assert_eq!(phase, Phase::Failed);
         assert!(reason.ends_with("low on disk"), "{reason}");
+    }
+
+    #[test]
+    fn a_failed_id_mapping_names_the_setting() {
+        let reason = with(
+            "it does not start",
+            "failed to set MOUNT_ATTR_IDMAP on /work",
+        );
+        assert!(
+            reason.contains("KUBERNETES_USER_NAMESPACES=off"),
+            "{reason}"
+        );
     }
 }

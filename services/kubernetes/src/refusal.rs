@@ -17,6 +17,10 @@ const PASSING: [&str; 5] = [
     "being terminated",
 ];
 
+/// EKS and GKE shorten the tokens of `kubectl create token` to one or two days.
+const UNAUTHORIZED: &str = "the cluster rejects the bridge's credentials (401). Its token may have \
+                            expired; services/deploy/kubernetes/token.yaml creates one that does not";
+
 /// Why the cluster did not do something, and whether it may do it later.
 pub fn in_words(error: kube::Error) -> RunnerError {
     match error {
@@ -54,6 +58,7 @@ pub fn silence(error: &kube::Error) -> String {
 fn refusal(status: &Status) -> RunnerError {
     let message = status.message.trim();
     let words = match message {
+        _ if status.code == 401 => UNAUTHORIZED.to_owned(),
         "" => format!("the cluster refuses it with status {}", status.code),
         message => format!("the cluster refuses it: {message}"),
     };
@@ -123,5 +128,11 @@ mod tests {
                 "{message}"
             );
         }
+    }
+
+    #[test]
+    fn an_expired_token_is_named_and_fails_no_sandbox() {
+        let told = told(401, "Unauthorized");
+        assert!(matches!(&told, RunnerError::Later(it) if it.contains("token.yaml")));
     }
 }

@@ -108,14 +108,31 @@ impl Kubernetes {
             return Ok(Image::Known(name.to_owned()));
         }
         let class = desired.runtime_class.as_deref();
-        let id = images::look_id(name, class);
-        self.looks.wait(desired.id, id, Instant::now());
-        if let Some(look) = self.sight.pods.get(id) {
-            return images::told(name, &look, OffsetDateTime::now_utc());
+        let (id, pod) = images::registry_look(name, class, found.has_own_users);
+        let Some(mut look) = self.await_look(desired.id, id, &pod).await? else {
+            return Ok(Image::Awaited(None));
+        };
+        if look.has_pull_error {
+            let pod = images::look(name, class, found.has_own_users);
+            let cached = self.await_look(desired.id, images::look_id(name, class), &pod);
+            look = cached.await?.unwrap_or(look);
         }
-        let look = images::look(name, class, found.has_own_users);
-        self.cluster.apply::<Pod>(id, &look).await?;
-        Ok(Image::Awaited(None))
+        images::told(name, &look, OffsetDateTime::now_utc())
+    }
+
+    /// The pod that looks at an image for a sandbox. Creates it and returns none if it is missing.
+    async fn await_look(
+        &self,
+        sandbox: Uuid,
+        id: Uuid,
+        pod: &serde_json::Value,
+    ) -> Result<Option<SeenPod>, RunnerError> {
+        self.looks.wait(sandbox, id, Instant::now());
+        let seen = self.sight.pods.get(id);
+        if seen.is_none() {
+            self.cluster.apply::<Pod>(id, pod).await?;
+        }
+        Ok(seen)
     }
 
     /// Has looks at images go that are of no use any more.

@@ -28,6 +28,9 @@ const NAME: &str = "node";
 /// A pod whose image has this name never starts: the image cannot be pulled.
 pub const MISSING_IMAGE: &str = "tests/missing";
 
+/// An image that is in the node's cache and in no registry.
+pub const CACHED_IMAGE: &str = "tests/cached:1";
+
 /// Pods of these images that look whether they reach somebody (`network-probe`) find this network cut
 /// for everybody, or without anybody who enforces policies.
 pub const CUT_OFF_IMAGE: &str = "tests/cut-off";
@@ -197,6 +200,10 @@ impl Inner {
         let labels = pod.metadata.labels.as_ref();
         let component = labels.and_then(|it| it.get("app.kubernetes.io/component"));
         let image = spec.containers.first().and_then(|it| it.image.as_deref());
+        let always_pulls = spec
+            .containers
+            .iter()
+            .any(|it| it.image_pull_policy.as_deref() == Some("Always"));
         let status = match image {
             _ if component.is_some_and(|it| it == "network-probe") => {
                 let reaches = match image {
@@ -212,7 +219,7 @@ impl Inner {
                 let end = json!({"exitCode": exit_code, "startedAt": now()});
                 status(phase, json!({"terminated": end}))
             }
-            Some(MISSING_IMAGE) => {
+            Some(name) if name == MISSING_IMAGE || always_pulls && name == CACHED_IMAGE => {
                 let waiting = json!({"reason": "ImagePullBackOff", "message": "not found"});
                 status("Pending", json!({"waiting": waiting}))
             }

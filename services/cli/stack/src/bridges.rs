@@ -78,6 +78,7 @@ pub static BRIDGES: [Bridge; 5] = [
             "KUBERNETES_NAMESPACE",
             "KUBERNETES_PROBE_IMAGE",
             "KUBERNETES_STORAGE_CLASS",
+            "KUBERNETES_USER_NAMESPACES",
             "SANDBOX_IMAGES",
         ],
         stand_in: None,
