@@ -85,7 +85,7 @@ suites! {
     the_sdk_passes_traces_on:
         "sdk" ["tests/test_tracing.py"]
     the_sdk_reads_answers_and_errors_exactly:
-        "sdk" ["tests/test_errors.py", "tests/test_exact_json.py", "tests/test_models.py"]
+        "sdk" ["tests/test_errors.py", "tests/test_retries.py", "tests/test_exact_json.py", "tests/test_models.py"]
     the_modules_of_the_sdk_import_in_one_direction:
         "sdk" ["tests/test_imports.py"]
     the_example_of_code_review_passes_its_tests:

@@ -99,6 +99,18 @@ class Admin:
         service_id: str = self._send("POST", "/api/services", body)["id"]
         return service_id
 
+    def add_model(self, **fields: Any) -> dict[str, Any]:
+        """Add a model of the mock provider, at $1 and $4 per million tokens."""
+        body = {"name": f"sdk-test-{uuid.uuid4()}", "provider": "mock", **fields}
+        row: dict[str, Any] = self._send(
+            "POST", "/api/models", {"input_price": 1, "output_price": 4, **body}
+        )
+        return row
+
+    def model_calls(self, task_id: str) -> list[dict[str, Any]]:
+        """Return the task's model calls, oldest first."""
+        return list(reversed(self._send("GET", f"/api/model-calls?task_id={task_id}")["items"]))
+
     def service_name(self, service_id: str) -> str:
         name: str = self._send("GET", f"/api/services/{service_id}")["name"]
         return name

@@ -62,7 +62,7 @@ def test_a_message_without_an_id_has_one_by_its_content() -> None:
     "body", [b"", b"<html>", b"\xff", b"[" * 100_000, [], {}, {"task_id": None}, "t", *_NO_IDS]
 )
 def test_what_is_no_invitation_is_refused(body: object) -> None:
-    with pytest.raises(ValueError, match="its (body|task_id)"):
+    with pytest.raises(ValueError, match=r"its (body|task_id)"):
         Invitation.from_message(_message(body))
 
 

@@ -24,9 +24,11 @@ class DevartError(Exception):
         detail: the error message.
         extra: the other members of the problem document.
         retry_after_seconds: the Retry-After header, if there was one.
+        path: the path of the request, if one was sent.
     """
 
     retry_after_seconds: float | None = None
+    path: str | None = None
 
     def __init__(
         self,
@@ -58,7 +60,7 @@ class Forbidden(DevartError):
 class NotFound(DevartError):
     """404: the task or service does not exist or is not visible to this agent.
 
-    If a handler lets it propagate, the task fails permanently.
+    If a handler lets it propagate, the task fails permanently, unless a sandbox raised it.
     """
 
 
@@ -157,7 +159,7 @@ class BudgetRefused(DevartError):
 class InvalidArgument(DevartError):
     """400, 413, 414, 422 or 431: the API rejected the request.
 
-    If a handler lets it propagate, the task fails permanently.
+    If a handler lets it propagate, the task fails permanently, unless a sandbox raised it.
     """
 
     @property

@@ -161,6 +161,7 @@ class Transport:
             try:
                 return read_answer(read, _attempt(http, request, patience.answer_seconds))
             except DevartError as error:
+                error.path = request["url"]
                 left = give_up_at - time.monotonic()
                 if not _may_pass(error) or left <= 0:
                     raise

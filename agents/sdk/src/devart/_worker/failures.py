@@ -13,7 +13,8 @@ def is_retryable(error: BaseException) -> bool:
     if isinstance(error, BudgetRefused):
         return error.code not in _PERMANENT_REFUSALS
     if isinstance(error, (InvalidArgument, NotFound)):
-        return False
+        # The next attempt gets a new sandbox, which may survive or produce the missing file.
+        return (error.path or "").startswith("/api/sandboxes/")
     refusal = gateway_refusal(error)
     if refusal is not None and refusal.code == "provider_not_configured":
         return False
