@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import uuid
+
 import pytest
 from flaky_server import problem
 from stand_in import StandIn, json_answer
@@ -34,9 +36,12 @@ def test_a_sandbox_that_is_gone_is_retried(api: StandIn) -> None:
             box.run(["true"])
 
     api.offer()
-    running = json_answer(id="box", status="RUNNING", runner="local", expires_at=None)
+    box_id = str(uuid.uuid4())
+    running = json_answer(
+        id=box_id, status="RUNNING", runner="local", expires_at=None, phase_reason=None, reason=None
+    )
     api.script("request-sandbox", running)
-    api.script("box", running, running)
+    api.script(box_id, running, running)
     api.script("exec", problem(404, "not_found"))
     with Client(api.url, "dva_key") as client:
         client.run(handle, 1)
