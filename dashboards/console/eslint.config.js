@@ -2,6 +2,8 @@ import a11y from "eslint-plugin-jsx-a11y";
 import hooks from "eslint-plugin-react-hooks";
 import ts from "typescript-eslint";
 
+const LAYERS = ["lib", "texts", "api", "live", "routing", "ui", "session", "app"];
+
 export default ts.config(
   { ignores: ["dist", "node_modules", "src/api/schema.d.ts"] },
   {
@@ -28,6 +30,17 @@ export default ts.config(
       "jsx-a11y/no-autofocus": "off",
     },
   },
+  ...LAYERS.map((layer, at) => ({
+    files: [`src/${layer}/**`],
+    rules: {
+      "no-restricted-imports": ["error", {
+        patterns: [{
+          regex: `^@/(${[...LAYERS.slice(at + 1), "pages"].join("|")})(/|$)`,
+          message: `A folder imports only from those before it: ${LAYERS.join(", ")}, pages.`,
+        }],
+      }],
+    },
+  })),
   {
     // A page is made of the shared parts and of its own; see src/design/README.md.
     files: ["src/pages/*/**"],

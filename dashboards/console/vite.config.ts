@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import tailwind from "@tailwindcss/vite";
 import react from "@vitejs/plugin-react";
+import type { Plugin } from "vite";
 import { defineConfig } from "vitest/config";
 
 /** While developing, the API of a running devart answers under the same origin, as in production. */
@@ -13,8 +14,18 @@ const proxy = {
   "/realtime": { target: api, ws: true },
 };
 
+/**
+ * Files refer to each other by relative paths, so one build works below any path. The page is served at
+ * every depth, so its own paths are absolute; the API puts the path of API_PUBLIC_URL before them.
+ */
+const absolutePage: Plugin = {
+  name: "absolute-page",
+  transformIndexHtml: { order: "post", handler: (html) => html.replaceAll('="./', '="/') },
+};
+
 export default defineConfig({
-  plugins: [react(), tailwind()],
+  base: "./",
+  plugins: [react(), tailwind(), absolutePage],
   resolve: { alias: { "@": fileURLToPath(new URL("src", import.meta.url)) } },
   server: { proxy },
   preview: { proxy },

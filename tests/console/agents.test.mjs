@@ -8,14 +8,14 @@ test("an agent is registered, and works with the key that was shown", async () =
   const pageOf = (name) => page.getByRole("navigation").getByRole("link", { name });
   await pageOf("Agents").click();
   const { shown, key } = await register(page, "counter");
-  await shown.getByText("Waiting for its first sign of life").waitFor();
+  await shown.getByText("Waiting for the agent to connect").waitFor();
   // Nothing takes it away that people do by mistake.
   await page.keyboard.press("Escape");
   await page.mouse.click(5, 5);
   await page.evaluate(() => history.back());
   const agent = startAgent(key);
-  await shown.getByText("It is here and takes tasks").waitFor();
-  await shown.getByRole("button", { name: "I have the key" }).click();
+  await shown.getByText("The agent is connected").waitFor();
+  await shown.getByRole("button", { name: "I have saved the key" }).click();
 
   sql("select devart.create_task('Count the words')");
   assert.equal(await agent.takes(), "Count the words");

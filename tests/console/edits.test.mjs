@@ -60,17 +60,17 @@ test("a run is forked without a variable that it had", async () => {
 
 test("actions of a kind are approved once, and asked about again when that is ended", async () => {
   const page = await signedIn("supervisor", "/settings?tab=grants");
-  await page.getByRole("button", { name: "Ask for approval" }).click();
-  const form = page.getByRole("dialog", { name: "Ask for a standing approval" });
-  await form.getByLabel("Actions like").fill("git push origin feature/*");
-  await form.getByRole("button", { name: "Ask for approval" }).click();
+  await page.getByRole("button", { name: "Request approval" }).click();
+  const form = page.getByRole("dialog", { name: "Request a standing approval" });
+  await form.getByLabel("Action pattern").fill("git push origin feature/*");
+  await form.getByRole("button", { name: "Request approval" }).click();
   const row = page.getByRole("row", { name: "git push origin feature/*" });
-  await row.getByRole("link", { name: "Waits for approval" }).waitFor();
+  await row.getByRole("link", { name: "Awaiting approval" }).waitFor();
 
   const isOpen = () => sql("select ended_at is null from devart.approval_grants") === "t";
   assert.ok(isOpen());
-  await row.getByRole("button", { name: "End git push origin feature/*" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "End approval" }).click();
-  await row.getByText("Ended").waitFor();
+  await row.getByRole("button", { name: "Revoke git push origin feature/*" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Revoke approval" }).click();
+  await row.getByText("Revoked").waitFor();
   assert.ok(!isOpen());
 });

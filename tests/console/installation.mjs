@@ -13,7 +13,7 @@ async function signIn() {
   const context = await browser.newContext({ baseURL: API_URL });
   const page = await context.newPage();
   await page.goto("/");
-  await page.getByLabel("E-mail").fill(ADMIN_EMAIL);
+  await page.getByLabel("Email").fill(ADMIN_EMAIL);
   await page.getByLabel("Password").fill(ADMIN_PASSWORD);
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Account" }).waitFor();

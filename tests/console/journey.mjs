@@ -51,8 +51,8 @@ test("somebody signs in, registers an agent, asks for something, and all see it 
   await isIn(page);
   const { shown, key } = await register(page, "counter");
   agent = startAgent(key);
-  await shown.getByText("It is here and takes tasks").waitFor();
-  await shown.getByRole("button", { name: "I have the key" }).click();
+  await shown.getByText("The agent is connected").waitFor();
+  await shown.getByRole("button", { name: "I have saved the key" }).click();
 
   await page.getByRole("navigation").getByRole("link", { name: "Tasks" }).click();
   await isLive(watcher);
@@ -87,7 +87,7 @@ test("a run is watched to its end, and the budget that it spends is red until it
   await page.goto("/workflows");
   await page.getByRole("button", { name: "Run word-report" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Start run" }).click();
-  const graph = page.getByRole("group", { name: "The steps of this run of word-report" });
+  const graph = page.getByRole("group", { name: "Task templates of this run of word-report" });
   for (const [key, cost] of [["collect", "$0.25"], ["write", "$0.50"]]) {
     const shown = (text) => graph.getByRole("button", { name: key }).getByText(text).waitFor();
     assert.equal(await agent.takes(), key);
@@ -133,20 +133,20 @@ test("one stops everything for all to see, and lets it go on", async () => {
   await isLive(watcher);
   await page.getByRole("button", { name: "Stop", exact: true }).click();
   const form = page.getByRole("dialog", { name: "Stop everything?" });
-  await form.getByLabel("Why").fill("The model talks nonsense");
+  await form.getByLabel("Reason").fill("The model talks nonsense");
   await form.getByRole("button", { name: "Stop everything" }).click();
   for (const window of [page, watcher]) await window.getByText("Everything is stopped.").waitFor();
   await made("/api/tasks", { title: "Wait for better times" });
   await card("To do", "Wait for better times").waitFor();
 
-  await page.getByRole("button", { name: "Let work go on" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Let work go on" }).click();
+  await page.getByRole("button", { name: "Resume all work" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Resume all work" }).click();
   await isDone("Wait for better times");
 });
 
 test("when live changes are interrupted people are told, and miss nothing", async () => {
   await isLive(watcher);
-  const banner = watcher.getByText("Live changes are interrupted.");
+  const banner = watcher.getByText("Live updates are interrupted.");
   // What `devart up` has started is started again at once.
   await Promise.all([banner.waitFor(), process.kill(Number(REALTIME_PID), "SIGKILL")]);
   await made("/api/tasks", { title: "Happen meanwhile" });
@@ -165,5 +165,5 @@ test("who leaves the desk is warned, then signed out", async () => {
   await left.clock.fastForward("29:00");
   await left.getByRole("dialog", { name: "Are you still there?" }).waitFor();
   await left.clock.fastForward("01:30");
-  await left.getByText("Your session has ended.").waitFor();
+  await left.getByText("Your session has expired.").waitFor();
 });

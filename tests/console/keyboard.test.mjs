@@ -18,7 +18,7 @@ const pages = {
   m: "Marketplace",
   h: "Health",
   f: "Grafana",
-  p: "People",
+  p: "Users",
   u: "Audit",
   ",": "Settings",
 };
@@ -161,10 +161,10 @@ test("one looks up what keys do, and searches for where to go", async () => {
   await help.waitFor({ state: "detached" });
   await page.keyboard.press("Control+k");
   await page.getByRole("combobox").or(page.getByRole("searchbox")).and(page.locator(":focus")).waitFor();
-  await page.keyboard.type("People");
-  await page.getByRole("option", { name: "People" }).first().waitFor();
+  await page.keyboard.type("Users");
+  await page.getByRole("option", { name: "Users" }).first().waitFor();
   await page.keyboard.press("Enter");
-  await page.getByRole("heading", { name: "People", level: 1 }).waitFor();
+  await page.getByRole("heading", { name: "Users", level: 1 }).waitFor();
 });
 
 test("/ searches in the list, or everywhere where a page has no search of its own", async () => {

@@ -38,7 +38,7 @@ test("a task that somebody creates appears in another window, and moves as an ag
 
 test("when live changes are interrupted people are told, and miss nothing", async () => {
   await isLive(watcher);
-  const banner = watcher.getByText("Live changes are interrupted.");
+  const banner = watcher.getByText("Live updates are interrupted.");
   await killRealtime();
   await banner.waitFor();
   sql("select devart.create_task('Happened meanwhile')");
@@ -63,7 +63,26 @@ test("one table whose changes come no more is asked for, then followed again", a
   await isIn(page);
   await isLive(page);
   endTasks();
-  await page.getByText("Live changes are interrupted.").waitFor();
+  await page.getByText("Live updates are interrupted.").waitFor();
+  await isLive(page);
+});
+
+test("a channel that is joined but reports an error is polled until changes flow again", async () => {
+  const page = await visitor();
+  let report;
+  await page.routeWebSocket(/\/realtime\//, (socket) => {
+    socket.connectToServer();
+    report = (status) => {
+      const payload = { extension: "postgres_changes", status, message: "", channel: "console:tasks" };
+      socket.send(JSON.stringify([null, null, "realtime:console:tasks", "system", payload]));
+    };
+  });
+  await page.goto("/tasks");
+  await signIn(page, account("viewer"));
+  await isLive(page);
+  report("error");
+  await page.locator("[data-connection=polling]").waitFor();
+  report("ok");
   await isLive(page);
 });
 

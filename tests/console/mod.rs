@@ -47,6 +47,8 @@ files! {
     #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
     a_sandbox_is_watched_while_it_works: "sandboxes.test.mjs"
     approvals_are_decided_by_keyboard: "approvals.test.mjs"
+    failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
+    the_console_works_below_a_path: "base_path.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
@@ -69,6 +71,9 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         // A test goes through this half hour with the browser's clock.
         ("API_CONSOLE_IDLE_MINUTES", "30"),
     ];
+    if file == "base_path.test.mjs" {
+        settings.push(("API_PUBLIC_URL", "http://127.0.0.1/tools/devart"));
+    }
     let runner = match file {
         "sandboxes.test.mjs" => Some(LocalRunner::start(&db).await?),
         _ => None,

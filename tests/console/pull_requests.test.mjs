@@ -33,17 +33,17 @@ test("a task shows its pull request, and GitHub is asked to deliver it again", a
   await pull.getByText("+Hello").waitFor();
   await pull.getByRole("button", { name: "Review: changes requested" }).click();
   await pull.getByText("Who is greeted here?").waitFor();
-  await page.getByRole("tab", { name: "Messages" }).click();
-  const told = page.getByRole("list", { name: "Messages" }).getByRole("listitem");
-  await told.filter({ hasText: "Review: changes requested" }).getByText("On its way").waitFor();
+  await page.getByRole("tab", { name: "Deliveries" }).click();
+  const told = page.getByRole("list", { name: "Deliveries" }).getByRole("listitem");
+  await told.filter({ hasText: "Review: changes requested" }).getByText("Pending").waitFor();
 
   await page.getByRole("navigation").getByRole("link", { name: "Health" }).click();
-  await page.getByRole("tab", { name: "From GitHub" }).click();
+  await page.getByRole("tab", { name: "GitHub webhooks" }).click();
   await page.getByText("Codertocat/Hello-World#2").waitFor();
-  await page.getByRole("button", { name: "Deliver again" }).click();
+  await page.getByRole("button", { name: "Redeliver" }).click();
   await until("GitHub is asked", () => {
     const asked = "select payload ->> 'guid' from devart_private.outbox where topic = 'github.redelivery'";
     return sql(asked) === GUID;
   });
-  await page.getByRole("button", { name: "last asked for" }).waitFor();
+  await page.getByRole("button", { name: "last requested" }).waitFor();
 });

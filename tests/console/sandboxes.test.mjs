@@ -19,7 +19,7 @@ test("a sandbox is requested, watched while it works, extended and ended", async
   await row.getByText("Running").waitFor();
 
   await row.getByText("host").click();
-  const log = page.getByLabel("What is written in the sandbox");
+  const log = page.getByLabel("Sandbox output");
   const id = sql("select id from devart.agent_sandboxes");
   const command = { command: ["sh", "-c", "echo it works; id -u"] };
   const { body } = await ask(page, "POST", `/api/sandboxes/${id}/exec`, command);
@@ -34,10 +34,10 @@ test("a sandbox is requested, watched while it works, extended and ended", async
   await more.waitFor({ state: "detached" });
   assert.equal(Math.round(end() - before), 3600);
 
-  await page.getByRole("button", { name: "End sandbox", exact: true }).click();
-  const question = page.getByRole("dialog", { name: "End this sandbox of host?" });
-  await question.getByRole("button", { name: "End sandbox", exact: true }).click();
-  await row.getByText("Ended").waitFor();
+  await page.getByRole("button", { name: "Terminate sandbox", exact: true }).click();
+  const question = page.getByRole("dialog", { name: "Terminate this host sandbox?" });
+  await question.getByRole("button", { name: "Terminate sandbox", exact: true }).click();
+  await row.getByText("Terminated").waitFor();
   // What was read of it stays.
   assert.match(await log.innerText(), /it works/);
 });

@@ -6,7 +6,7 @@ test("people sign in, and are where they wanted to go", async () => {
   const page = await visitor();
   await page.goto("/tasks?view=table");
   await signIn(page, "nobody@example.org");
-  await page.getByText("Address and password do not belong together.").waitFor();
+  await page.getByText("Incorrect email or password.").waitFor();
   await signIn(page, account("viewer"));
   await page.getByRole("heading", { name: "Tasks", level: 1 }).waitFor();
   assert.equal(new URL(page.url()).search, "?view=table");
@@ -26,7 +26,7 @@ test("who leaves the desk is warned, then signed out", async () => {
   await page.clock.fastForward("29:00");
   await warning.waitFor();
   await page.clock.fastForward("01:30");
-  await page.getByText("Your session has ended.").waitFor();
+  await page.getByText("Your session has expired.").waitFor();
   await page.goto("/tasks");
   await page.getByRole("heading", { name: "Sign in" }).waitFor();
 });

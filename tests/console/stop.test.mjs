@@ -9,13 +9,13 @@ test("one stops everything for all to see, and lets it go on", async () => {
   await isLive(other);
   await page.getByRole("button", { name: "Stop", exact: true }).click();
   const form = page.getByRole("dialog", { name: "Stop everything?" });
-  await form.getByLabel("Why").fill("The model talks nonsense");
+  await form.getByLabel("Reason").fill("The model talks nonsense");
   await form.getByRole("button", { name: "Stop everything" }).click();
   for (const window of [page, other]) {
     const banner = window.getByRole("alert").filter({ hasText: "Everything is stopped." });
     await banner.getByText("The model talks nonsense").waitFor();
   }
-  assert.equal(await other.getByRole("button", { name: "Let work go on" }).count(), 0);
+  assert.equal(await other.getByRole("button", { name: "Resume all work" }).count(), 0);
 
   const registered = JSON.parse(sql("select devart.register_agent('counter')"));
   sql("select devart.create_task('Count the words')");
@@ -23,8 +23,8 @@ test("one stops everything for all to see, and lets it go on", async () => {
   assert.equal(claimed, "0");
   const agent = startAgent(registered.api_key);
 
-  await page.getByRole("button", { name: "Let work go on" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Let work go on" }).click();
+  await page.getByRole("button", { name: "Resume all work" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Resume all work" }).click();
   assert.equal(await agent.takes(), "Count the words");
   for (const window of [page, other]) {
     await window.getByText("Everything is stopped.").waitFor({ state: "detached" });

@@ -56,7 +56,7 @@ export async function visitor(options = {}) {
 
 /** Fills in the form that is shown, as people do. */
 export async function signIn(page, email, password = PASSWORD) {
-  await page.getByLabel("E-mail").fill(email);
+  await page.getByLabel("Email").fill(email);
   await page.getByLabel("Password").fill(password);
   await page.keyboard.press("Enter");
 }
@@ -130,7 +130,7 @@ export async function register(page, name) {
   const form = page.getByRole("dialog", { name: "Register agent" });
   await form.getByLabel("Name").fill(name);
   await form.getByRole("button", { name: "Register agent" }).click();
-  const shown = page.getByRole("dialog", { name: `Key of ${name}` });
+  const shown = page.getByRole("dialog", { name: `API key for ${name}` });
   return { shown, key: await shown.getByText(/^dva_\S+$/).innerText() };
 }
 

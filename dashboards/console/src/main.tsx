@@ -6,11 +6,11 @@ import { RouterProvider } from "@tanstack/react-router";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { queryClient } from "@/api/queries";
-import { registerPages } from "@/app/registry";
 import { makeRouter } from "@/app/router";
+import { loadConfig } from "@/lib/config";
 import { followWhatIsShown, startPolling } from "@/live/live";
 import { pages } from "@/pages";
-import { loadConfig } from "@/session/config";
+import { registerPages } from "@/routing/registry";
 import { watchSession } from "@/session/session";
 
 await loadConfig();

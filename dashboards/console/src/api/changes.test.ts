@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { readJson } from "@/lib/json";
 import { changesOf, removedFrom } from "./changes";
-import { readJson } from "./json";
 
 it("what was not changed is not sent", () => {
   const before = { name: "a", limit: 5 as number | null, at: [50, 80] };

@@ -1,4 +1,4 @@
-import { isSameJson } from "./json";
+import { isSameJson } from "@/lib/json";
 
 /** What differs from before: what is left out of a change stays as it is, whoever changed it meanwhile. */
 export function changesOf<V extends object>(before: V, after: V): Partial<V> {

@@ -1,7 +1,7 @@
-import { accessToken } from "@/session/auth";
-import { config } from "@/session/config";
-import { readAnswer, writeJson } from "./json";
-import { newKey } from "./key";
+import { config } from "@/lib/config";
+import { readAnswer, writeJson } from "@/lib/json";
+import { newKey } from "@/lib/key";
+import { accessToken } from "./auth";
 import { ApiError, unreachable } from "./problem";
 import type { Answer, Method, Optional, PathOf, Request } from "./types";
 

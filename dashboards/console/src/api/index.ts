@@ -1,10 +1,7 @@
-export { type Action, useAction } from "./actions";
 export { changesOf, removedFrom } from "./changes";
 export { api, apiUrl } from "./client";
-export { type Bound, type Form, useForm } from "./form";
-export { ExactNumber, isObject, isSameJson, writeJson } from "./json";
-export { newKey } from "./key";
-export { fixedList, type List, type ListPath, patchRows, rowOf, type RowOf, useList, wholeList } from "./list";
+export { ExactNumber, isObject, isSameJson, numberOf, writeJson } from "@/lib/json";
+export { newKey } from "@/lib/key";
 export { ApiError, explain } from "./problem";
 export { apiQuery, refetch } from "./queries";
 export { isAtLeast, type Role, useCan, useMe } from "./roles";

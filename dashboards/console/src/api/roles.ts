@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { hasSession } from "@/session/auth";
+import { hasSession } from "./auth";
 import { apiQuery } from "./queries";
 import type { Schemas } from "./types";
 

@@ -4113,15 +4113,18 @@ export interface paths {
                     agent_id?: string;
                     /** @description `next_cursor` of the page before. */
                     cursor?: string;
+                    event?: string;
                     /** @description Only those that cost far more than their peers, or only the others. */
                     flagged?: boolean;
                     limit?: number;
                     priority?: components["schemas"]["TaskPriority"];
                     /** @description Words in the title. */
                     q?: string;
+                    since?: string;
                     status?: components["schemas"]["TaskStatus"];
                     /** @description Only work from outside, or only the other. */
                     trust?: components["schemas"]["Trust"];
+                    until?: string;
                     workflow_run_id?: string;
                 };
                 header?: never;
@@ -7377,6 +7380,7 @@ export interface components {
              *     came and that nothing moves on.
              */
             kind: string;
+            lacks_approvers?: boolean;
             /** @description Why you cannot approve it. */
             objection?: string | null;
             since?: components["schemas"]["Timestamp"] | null;
@@ -9558,6 +9562,11 @@ export interface components {
         RunDetail: components["schemas"]["Run"] & {
             templates: components["schemas"]["RunTemplate"][];
         };
+        RunnerHealth: {
+            is_alive: boolean;
+            name: string;
+            problem: string | null;
+        };
         /**
          * @description How a run stands.
          * @enum {string}
@@ -10187,6 +10196,7 @@ export interface components {
             maintenance: components["schemas"]["PeriodicWork"];
             /** @description Each topic that has messages. */
             outbox: components["schemas"]["OutboxTopic"][];
+            sandbox_runners: components["schemas"]["RunnerHealth"][];
         };
         /** @description A piece of work. */
         Task: {

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { config, withDefaults } from "@/session/config";
+import { config, withDefaults } from "@/lib/config";
+import { nameOf } from "@/lib/keys";
+import { parseSearch, stringifySearch, withChanges } from "@/routing/url";
 import { wayBack } from "@/session/session";
-import { nameOf } from "./keys";
 import { fits } from "./palette";
-import { parseSearch, stringifySearch, withChanges } from "./url";
 
 it("an address keeps plain texts", () => {
   const search = { status: "TODO", open: "task:1", q: "a&b" };

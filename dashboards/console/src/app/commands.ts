@@ -1,6 +1,6 @@
 import { useEffect, useId, useMemo, useSyncExternalStore } from "react";
 import { type Role, useCan } from "@/api/roles";
-import { useKeys } from "./keys";
+import { useKeys } from "@/lib/keys";
 
 export interface Command {
   title: string;

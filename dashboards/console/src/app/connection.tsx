@@ -1,7 +1,7 @@
 import { CloudOff } from "lucide-react";
+import { cx } from "@/lib/cx";
 import { type ConnectionState, useConnection } from "@/live/connection";
 import { texts } from "@/texts/app";
-import { cx } from "@/ui/cx";
 import { Time } from "@/ui/time";
 import { Tooltip } from "@/ui/tooltip";
 

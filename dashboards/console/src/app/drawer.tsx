@@ -1,8 +1,8 @@
 import { lazy, type ComponentType, type LazyExoticComponent, Suspense, useEffect, useRef } from "react";
-import { useKeys } from "./keys";
-import { useOpen } from "./open";
+import { useKeys } from "@/lib/keys";
+import { useOpen } from "@/routing/open";
+import { type DetailsProps, detailsOf } from "@/routing/registry";
 import { PlaceContext } from "./page";
-import { type DetailsProps, detailsOf } from "./registry";
 
 const loaded = new Map<string, LazyExoticComponent<ComponentType<DetailsProps>>>();
 

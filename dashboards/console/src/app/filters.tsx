@@ -1,16 +1,18 @@
 import { Bookmark, ListFilter, Search as SearchIcon, X } from "lucide-react";
 import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { cx } from "@/lib/cx";
+import { useKeys } from "@/lib/keys";
+import { parseRange } from "@/lib/periods";
+import { EntityName } from "@/routing/names";
+import { useSearch, useSetSearch } from "@/routing/url";
 import { texts } from "@/texts/app";
 import { Button, IconButton } from "@/ui/button";
 import type { Option } from "@/ui/choice";
 import { Checkbox } from "@/ui/choice";
 import { Combobox } from "@/ui/combobox";
-import { cx } from "@/ui/cx";
 import { Input, inputClass } from "@/ui/input";
 import { Popover } from "@/ui/menu";
-import { useKeys } from "./keys";
-import { EntityName } from "./names";
-import { useSearch, useSetSearch } from "./url";
+import { PeriodPicker } from "@/ui/period-picker";
 import { useViews } from "./views";
 
 interface Common<T> {
@@ -22,6 +24,7 @@ export type FilterField<T> = Common<T> &
   (
     | { kind: "search" }
     | { kind: "flag" }
+    | { kind: "period" }
     | { kind: "choice"; options: readonly Option[] }
     | { kind: "entity"; entity: string; load: (words: string) => Promise<Option[]> }
     | { kind: "value"; type: "text" | "date" }
@@ -39,6 +42,11 @@ export function choice<T extends string>(label: string, options: readonly Option
 
 export function flag(label: string): FilterField<boolean> {
   return { kind: "flag", label, parse: (text) => (text === "true" ? true : undefined) };
+}
+
+/** A time range, as `parseRange` reads it. One a page. */
+export function period(label: string): FilterField<string> {
+  return { kind: "period", label, parse: (text) => (parseRange(text, Date.now()) ? text : undefined) };
 }
 
 /** An agent, a service, ...: looked for by `load`. */
@@ -114,7 +122,8 @@ export function FilterBar<F extends Fields>({ filters, views, children }: Filter
   const plain = filters as unknown as Filters;
   const fields = Object.entries(plain.fields);
   const words = fields.find(([, field]) => field.kind === "search");
-  const others = fields.filter(([, field]) => field.kind !== "search");
+  const range = fields.find(([, field]) => field.kind === "period")?.[0];
+  const others = fields.filter(([, field]) => field.kind !== "search" && field.kind !== "period");
   const set = others.filter(([name]) => plain.values[name] !== undefined);
   return (
     <div className="flex shrink-0 flex-wrap items-center gap-2">
@@ -124,6 +133,13 @@ export function FilterBar<F extends Fields>({ filters, views, children }: Filter
           label={words[1].label}
           value={String(plain.values[words[0]] ?? "")}
           onChange={(next) => plain.set({ [words[0]]: next || undefined })}
+        />
+      )}
+      {range && (
+        <PeriodPicker
+          isOptional
+          value={plain.values[range] as string | undefined}
+          onChange={(next) => plain.set({ [range]: next })}
         />
       )}
       {others.length > 0 && (
@@ -229,6 +245,7 @@ interface FieldInputProps {
 }
 
 function FieldInput({ field, value: current, onChange }: FieldInputProps) {
+  if (field.kind === "period") return null;
   if (field.kind === "flag") {
     return (
       <Checkbox

@@ -5,18 +5,20 @@ export {
   FilterBar,
   type Filters,
   flag,
+  period,
   search,
   useFilters,
   value,
 } from "./filters";
-export { useKeys } from "./keys";
-export { EntityLink, PageLink } from "./links";
-export { Account, Actor, EntityName, useNames } from "./names";
-export { useOpen } from "./open";
+export { useKeys } from "@/lib/keys";
+export { EntityLink, PageLink } from "@/routing/links";
+export { Account, Actor } from "@/routing/actor";
+export { EntityName, useNames } from "@/routing/names";
+export { useOpen } from "@/routing/open";
 export { useOverview } from "./overview";
 export { Details, Page, Section } from "./page";
-export { config } from "@/session/config";
-export { definePage, type DetailsProps } from "./registry";
+export { config } from "@/lib/config";
+export { definePage, type DetailsProps } from "@/routing/registry";
 export { useStops } from "./stop";
-export { useTheme } from "./theme";
-export { useSearch, useSetSearch } from "./url";
+export { useTheme } from "@/lib/theme";
+export { useSearch, useSetSearch } from "@/routing/url";

@@ -1,24 +1,14 @@
 import { useLocation } from "@tanstack/react-router";
 import { ArrowLeft, Maximize2, X } from "lucide-react";
-import { createContext, type ReactNode, use, useEffect } from "react";
+import { createContext, type ReactNode, use } from "react";
 import { ApiError } from "@/api/problem";
+import { cx } from "@/lib/cx";
+import { useTitle } from "@/lib/title";
+import { useOpen } from "@/routing/open";
+import { aboutPage } from "@/routing/registry";
 import { texts } from "@/texts/app";
 import { Button, IconButton } from "@/ui/button";
-import { cx } from "@/ui/cx";
 import { ErrorState, EmptyState, Skeleton } from "@/ui/states";
-import { useOpen } from "./open";
-import { aboutPage } from "./registry";
-
-export function useTitle(title: string | undefined): void {
-  useEffect(() => {
-    if (!title) return;
-    const before = document.title;
-    document.title = `${title} · devart`;
-    return () => {
-      document.title = before;
-    };
-  }, [title]);
-}
 
 interface PageProps {
   title: string;

@@ -3,13 +3,13 @@ import { Search } from "lucide-react";
 import { Dialog } from "radix-ui";
 import { type KeyboardEvent, useDeferredValue, useMemo, useState } from "react";
 import { apiQuery } from "@/api/queries";
+import { useOpen } from "@/routing/open";
+import { detailsOf } from "@/routing/registry";
 import { texts } from "@/texts/app";
 import { Keys } from "@/ui/keys";
 import { Mark, taskMark } from "@/ui/mark";
 import { itemClass } from "@/ui/menu-look";
 import { type Command, useAllCommands } from "./commands";
-import { useOpen } from "./open";
-import { detailsOf } from "./registry";
 
 interface PaletteProps {
   open: boolean;

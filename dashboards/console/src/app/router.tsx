@@ -8,6 +8,9 @@ import {
   useParams,
 } from "@tanstack/react-router";
 import { Suspense } from "react";
+import { basePath } from "@/lib/base-path";
+import type { PageDefinition } from "@/routing/registry";
+import { parseSearch, stringifySearch } from "@/routing/url";
 import { AccountPage } from "@/session/account";
 import { IdleGuard } from "@/session/idle";
 import { isSignedIn } from "@/session/session";
@@ -15,9 +18,7 @@ import { SignInPage } from "@/session/sign-in";
 import { ErrorState } from "@/ui/states";
 import { detailsComponent } from "./drawer";
 import { Missing, PlaceContext } from "./page";
-import type { PageDefinition } from "./registry";
 import { Shell } from "./shell";
-import { parseSearch, stringifySearch } from "./url";
 
 /** The routes of all pages; they are added in src/pages/index.ts. */
 export function makeRouter(pages: readonly PageDefinition[]) {
@@ -83,6 +84,7 @@ export function makeRouter(pages: readonly PageDefinition[]) {
   const inFrame = hasStart ? shown : [start, ...shown];
   return createRouter({
     routeTree: root.addChildren([signIn, account, frame.addChildren(inFrame)]),
+    basepath: basePath || "/",
     parseSearch,
     stringifySearch,
     defaultPreload: "intent",

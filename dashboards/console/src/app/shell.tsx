@@ -1,30 +1,31 @@
 import { Outlet, useNavigate } from "@tanstack/react-router";
-import { Inbox, LogOut, Monitor, Moon, Search, Sun, UserRound } from "lucide-react";
+import { CircleQuestionMark, Inbox, LogOut, Monitor, Moon, Search, Sun, UserRound } from "lucide-react";
 import { Suspense, useEffect, useState } from "react";
 import { useMe } from "@/api/roles";
-import { config } from "@/session/config";
+import { config } from "@/lib/config";
+import { cx } from "@/lib/cx";
+import { formatExactMoney, formatMoney } from "@/lib/format";
+import { listenToKeys, useFallbackKeys, useKeys } from "@/lib/keys";
+import { chooseTheme, type ThemeChoice, useThemeChoice } from "@/lib/theme";
+import { PageLink } from "@/routing/links";
 import { signOut } from "@/session/session";
 import { texts } from "@/texts/app";
-import { Button } from "@/ui/button";
+import { Button, IconButton } from "@/ui/button";
 import { Callout } from "@/ui/callout";
 import { ConfirmHost } from "@/ui/confirm";
-import { cx } from "@/ui/cx";
 import { Keys } from "@/ui/keys";
 import { Menu } from "@/ui/menu";
-import { formatExactMoney, formatMoney } from "@/ui/format";
 import { ToastHost } from "@/ui/toast";
 import { Tooltip, TooltipHost } from "@/ui/tooltip";
 import { useCommands } from "./commands";
 import { ConnectionBanner, ConnectionDot } from "./connection";
 import { Drawer } from "./drawer";
-import { listenToKeys, useFallbackKeys, useKeys } from "./keys";
-import { PageLink } from "./links";
+import { Help } from "./help";
 import { BottomBar, Navigation, usePages } from "./navigation";
 import { useOverview } from "./overview";
 import { Palette } from "./palette";
 import { Shortcuts } from "./shortcuts";
 import { StopBanner, StopButton } from "./stop";
-import { chooseTheme, type ThemeChoice, useThemeChoice } from "./theme";
 
 const COLLAPSED_KEY = "devart.navigation";
 
@@ -35,18 +36,19 @@ export function Shell() {
   const waiting = overview?.waiting.reduce((sum, { items }) => sum + items, 0) ?? 0;
   const [isCollapsed, setCollapsed] = useState(() => localStorage.getItem(COLLAPSED_KEY) === "1");
   const [isPaletteOpen, setPaletteOpen] = useState(false);
+  const [areShortcutsOpen, setShortcutsOpen] = useState(false);
   const [isHelpOpen, setHelpOpen] = useState(false);
   useEffect(listenToKeys, []);
   useEffect(() => localStorage.setItem(COLLAPSED_KEY, isCollapsed ? "1" : "0"), [isCollapsed]);
   useKeys({
     "mod+k": () => setPaletteOpen(true),
-    "?": () => setHelpOpen(true),
-    "shift+?": () => setHelpOpen(true),
+    "?": () => setShortcutsOpen(true),
+    "shift+?": () => setShortcutsOpen(true),
     "[": () => setCollapsed((before) => !before),
   });
   // A page that has a search of its own binds it, too.
   useFallbackKeys({ "/": () => setPaletteOpen(true) });
-  useGlobalCommands(() => setHelpOpen(true));
+  useGlobalCommands(() => setShortcutsOpen(true), () => setHelpOpen(true));
   const counts = { "/inbox": waiting };
 
   return (
@@ -66,7 +68,7 @@ export function Shell() {
           counts={counts}
         />
         <div className="flex min-w-0 grow flex-col">
-          <header className="flex h-11 shrink-0 items-center gap-2 border-b px-3 md:px-4">
+          <header className="flex h-11 shrink-0 items-center gap-1 border-b sm:gap-2 px-3 md:px-4">
             <button
               type="button"
               onClick={() => setPaletteOpen(true)}
@@ -82,6 +84,7 @@ export function Shell() {
             {overview && <InboxPill count={waiting} />}
             <StopButton />
             <ConnectionDot />
+            <IconButton size="sm" icon={CircleQuestionMark} label={texts.help} onClick={() => setHelpOpen(true)} />
             <AccountMenu />
           </header>
           <div className="relative min-h-0 grow">
@@ -101,7 +104,8 @@ export function Shell() {
         </div>
       </div>
       <Palette open={isPaletteOpen} onOpenChange={setPaletteOpen} />
-      <Shortcuts open={isHelpOpen} onOpenChange={setHelpOpen} />
+      <Shortcuts open={areShortcutsOpen} onOpenChange={setShortcutsOpen} />
+      <Help open={isHelpOpen} onOpenChange={setHelpOpen} />
       <ConfirmHost />
       <ToastHost />
       <TooltipHost />
@@ -173,7 +177,7 @@ function AccountMenu() {
   );
 }
 
-function useGlobalCommands(showHelp: () => void): void {
+function useGlobalCommands(showShortcuts: () => void, showHelp: () => void): void {
   const navigate = useNavigate();
   const pages = usePages();
   useCommands([
@@ -183,7 +187,8 @@ function useGlobalCommands(showHelp: () => void): void {
       ...(page.go ? { keys: `g ${page.go}` } : {}),
       run: () => void navigate({ to: page.path }),
     })),
-    { title: texts.shortcuts, group: texts.account, run: showHelp },
+    { title: texts.help, group: texts.account, run: showHelp },
+    { title: texts.shortcuts, group: texts.account, run: showShortcuts },
     ...themes.map(([theme]) => ({
       title: texts.themes[theme],
       group: texts.account,

@@ -1,20 +1,20 @@
 import { useQuery } from "@tanstack/react-query";
 import { OctagonX, Play } from "lucide-react";
 import { useState } from "react";
-import { useAction } from "@/api/actions";
 import { api } from "@/api/client";
-import { useForm } from "@/api/form";
 import { apiQuery } from "@/api/queries";
+import { Actor } from "@/routing/actor";
 import { texts } from "@/texts/app";
+import { useAction } from "@/ui/actions";
 import { Button } from "@/ui/button";
 import { useConfirm } from "@/ui/confirm";
 import { FormDialog } from "@/ui/dialog";
 import { Field } from "@/ui/field";
+import { useForm } from "@/ui/form";
 import { Textarea } from "@/ui/input";
 import { Money } from "@/ui/money";
 import { Time } from "@/ui/time";
 import { useCommands } from "./commands";
-import { Actor } from "./names";
 import { useOverview } from "./overview";
 
 /** What is stopped and paused. */

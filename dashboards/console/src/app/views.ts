@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
-import { useAction } from "@/api/actions";
 import { api } from "@/api/client";
 import { apiQuery } from "@/api/queries";
 import { texts } from "@/texts/app";
+import { useAction } from "@/ui/actions";
 
 /** A person's saved views of a page. */
 export function useViews(page: string) {

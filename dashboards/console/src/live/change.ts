@@ -1,4 +1,4 @@
-import { isObject, isSameJson } from "@/api/json";
+import { isObject, isSameJson } from "@/lib/json";
 import type { LiveTable } from "./tables";
 
 export type Row = Record<string, unknown>;
@@ -81,12 +81,12 @@ export function shows(data: unknown, id: string): boolean {
 export function matches(row: Row, query: Row | undefined): boolean {
   return Object.entries(query ?? {}).every(([name, wanted]) => {
     if (wanted === undefined || wanted === null || wanted === "") return true;
-    if (name === "q") return includesWords(row.title, String(wanted));
+    if (name === "q") return includesWords(row.title, String(wanted)) || includesWords(row.id, String(wanted).trim(), 8);
     if (name === "flagged") return String(row.is_flagged) === String(wanted);
     return !(name in row) || String(row[name]) === String(wanted);
   });
 }
 
-function includesWords(title: unknown, words: string): boolean {
-  return typeof title === "string" && title.toLowerCase().includes(words.toLowerCase());
+function includesWords(title: unknown, words: string, leastLength = 0): boolean {
+  return typeof title === "string" && words.length >= leastLength && title.toLowerCase().includes(words.toLowerCase());
 }

@@ -60,6 +60,10 @@ function connect(table: LiveTable, entry: Followed): void {
   });
 }
 
+/**
+ * SUBSCRIBED only says that the channel is joined. A `system` message says later whether changes flow, and
+ * again if they stop.
+ */
 function subscribe(channel: RealtimeChannel, table: LiveTable, entry: Followed): RealtimeChannel {
   const wanted = { event: "*", schema: "devart", table } as const;
   return channel
@@ -69,20 +73,28 @@ function subscribe(channel: RealtimeChannel, table: LiveTable, entry: Followed):
       apply(change);
       for (const { onChange } of entry.listeners) onChange(change);
     })
+    .on("system", {}, ({ extension, status }: { extension?: string; status?: string }) => {
+      if (extension === "postgres_changes") setFlowing(table, entry, status === "ok");
+    })
     .subscribe((status: string) => {
-      entry.isJoined = status === "SUBSCRIBED";
-      // While one of them is silent, what is shown of it has to be asked for.
-      setJoined(followed.size > 0 && [...followed.values()].every((it) => it.isJoined));
-      if (!entry.isJoined) {
-        settle();
-        // Ended by the service, as when the token ran out while the machine slept: the client leaves it so.
-        if (status === "CLOSED") setTimeout(() => connect(table, entry), POLL_MS);
-        return;
-      }
-      // Whatever happened while nobody told us.
-      refetchSoon(table, () => true);
-      for (const { onJoined } of entry.listeners) onJoined?.();
+      if (status === "SUBSCRIBED") return;
+      setFlowing(table, entry, false);
+      // Ended by the service, as when the token ran out while the machine slept: the client leaves it so.
+      if (status === "CLOSED") setTimeout(() => connect(table, entry), POLL_MS);
     });
+}
+
+function setFlowing(table: LiveTable, entry: Followed, isFlowing: boolean): void {
+  entry.isJoined = isFlowing;
+  // While one table is silent, the page has to poll.
+  setJoined(followed.size > 0 && [...followed.values()].every((it) => it.isJoined));
+  if (!isFlowing) {
+    settle();
+    return;
+  }
+  // Fetches the changes that were missed.
+  refetchSoon(table, () => true);
+  for (const { onJoined } of entry.listeners) onJoined?.();
 }
 
 function leave(table: LiveTable, entry: Followed): void {

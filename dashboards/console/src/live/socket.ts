@@ -1,7 +1,7 @@
 import type { RealtimeClient } from "@supabase/supabase-js";
-import { readAnswer } from "@/api/json";
-import { accessToken, auth } from "@/session/auth";
-import { config } from "@/session/config";
+import { accessToken, auth } from "@/api/auth";
+import { config } from "@/lib/config";
+import { readAnswer } from "@/lib/json";
 
 let client: Promise<RealtimeClient> | null = null;
 

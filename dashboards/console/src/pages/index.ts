@@ -1,4 +1,4 @@
-import type { PageDefinition } from "@/app/registry";
+import type { PageDefinition } from "@/routing/registry";
 import { agents } from "./agents";
 import { sandboxes } from "./sandboxes";
 import { costs } from "./costs";

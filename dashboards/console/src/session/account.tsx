@@ -1,16 +1,17 @@
 import type { EmailOtpType } from "@supabase/supabase-js";
 import { useEffect, useState } from "react";
-import { useForm } from "@/api/form";
+import { auth } from "@/api/auth";
+import { withBase } from "@/lib/base-path";
 import { texts } from "@/texts/session";
 import { Button } from "@/ui/button";
 import { Callout } from "@/ui/callout";
 import { Field } from "@/ui/field";
+import { useForm } from "@/ui/form";
 import { Input } from "@/ui/input";
 import { enter } from "./idle";
 import { Outside } from "./layout";
 import { wayBack } from "./session";
 import { orThrow } from "./sign-in";
-import { auth } from "./auth";
 
 /** What a mailed link, or GitHub, brought along. */
 export interface Brought {
@@ -47,7 +48,7 @@ export function AccountPage() {
   useEffect(() => {
     // Letters that open nothing lead here, too, to who wants to sign in.
     if (isNothing) {
-      location.replace("/");
+      location.replace(withBase("/"));
       return;
     }
     // What opens the account must not stay in the address.
@@ -63,7 +64,7 @@ export function AccountPage() {
     return (
       <Outside title={texts.account}>
         <Callout tone="failed" title={problem} />
-        <Button onClick={() => location.assign("/")}>{texts.toConsole}</Button>
+        <Button onClick={() => location.assign(withBase("/"))}>{texts.toConsole}</Button>
       </Outside>
     );
   }

@@ -1,8 +1,9 @@
 import { useEffect, useState } from "react";
+import { withBase } from "@/lib/base-path";
+import { config } from "@/lib/config";
 import { texts } from "@/texts/app";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
-import { config } from "./config";
 import { endSession, signOut } from "./session";
 
 const KEY = "devart.active";
@@ -21,7 +22,7 @@ function note(): void {
 /** Where somebody wanted to go who has just signed in. */
 export function enter(next: string): void {
   note();
-  location.assign(next);
+  location.assign(withBase(next));
 }
 
 /** Signs out who has left the desk, and says so before. */

@@ -1,6 +1,7 @@
-import { queryClient } from "@/api/queries";
+import { accessToken, auth, forgetSession } from "@/api/auth";
 import { onUnauthenticated } from "@/api/client";
-import { accessToken, auth, forgetSession } from "./auth";
+import { queryClient } from "@/api/queries";
+import { currentPath, withBase } from "@/lib/base-path";
 
 export async function isSignedIn(): Promise<boolean> {
   return (await accessToken()) !== null;
@@ -31,14 +32,14 @@ export async function endSession(): Promise<void> {
 }
 
 function wayHere() {
-  return { next: location.pathname + location.search, ended: "1" };
+  return { next: currentPath() + location.search, ended: "1" };
 }
 
 /** To the sign-in page; whatever was loaded belongs to the one who leaves. */
 function leave(search: Record<string, string>): void {
   queryClient.clear();
   const query = new URLSearchParams(search).toString();
-  location.assign(`/login${query && `?${query}`}`);
+  location.assign(withBase(`/login${query && `?${query}`}`));
 }
 
 let isLeaving = false;
@@ -46,7 +47,7 @@ let isLeaving = false;
 /** Sessions end elsewhere, too: in another tab, by an admin, after a month. */
 export function watchSession(): void {
   const end = () => {
-    const isOutside = /^\/login(\/|$)/.test(location.pathname);
+    const isOutside = /^\/login(\/|$)/.test(currentPath());
     if (isLeaving || isOutside) return;
     isLeaving = true;
     leave(wayHere());

@@ -1,23 +1,24 @@
 import { useQuery } from "@tanstack/react-query";
 import { AuthError } from "@supabase/supabase-js";
 import { useState } from "react";
-import { useSearch } from "@/app/url";
-import { useForm } from "@/api/form";
+import { auth } from "@/api/auth";
+import { withBase } from "@/lib/base-path";
+import { config } from "@/lib/config";
+import { useSearch } from "@/routing/url";
 import { texts } from "@/texts/session";
 import { Button } from "@/ui/button";
 import { Callout } from "@/ui/callout";
 import { Field } from "@/ui/field";
+import { useForm } from "@/ui/form";
 import { Input } from "@/ui/input";
-import { config } from "./config";
 import { GithubMark } from "./github-mark";
 import { enter } from "./idle";
 import { Outside } from "./layout";
 import { wayBack } from "./session";
-import { auth } from "./auth";
 
 /** Where mailed links and GitHub lead back to: the API allows `/login` and all below it. */
 function landing(next: string, more: Record<string, string> = {}): string {
-  return `${location.origin}/login/link?${new URLSearchParams({ next, ...more }).toString()}`;
+  return `${location.origin}${withBase("/login/link")}?${new URLSearchParams({ next, ...more }).toString()}`;
 }
 
 /** Throws what supabase-js hands back. */

@@ -12,7 +12,7 @@ test("a budget that runs out names the service and leads to it", () => {
   };
   expect(wordsOf("budget_threshold", payload)).toEqual({
     state: "person",
-    title: "big-model has spent 80 % of its budget",
+    title: "big-model has spent 80% of its budget",
     more: "$8.00 of $10.00",
     about: { kind: "service", id: "s1" },
   });
@@ -20,9 +20,9 @@ test("a budget that runs out names the service and leads to it", () => {
 
 test("a suspension names the agent whose cost did it, if that is known", () => {
   const payload = { service: "big-model", spent_usd: 4000, budget_usd: 10 };
-  expect(wordsOf("service_suspended", payload).more).toBe("Its tasks wait");
+  expect(wordsOf("service_suspended", payload).more).toBe("Its tasks are waiting");
   expect(wordsOf("service_suspended", { ...payload, agent: "reviewer" }).more).toBe(
-    "$4,000.00 of $10.00, the last by reviewer. Its tasks wait",
+    "$4,000.00 of $10.00, last charged by reviewer. Its tasks are waiting",
   );
 });
 
@@ -36,7 +36,7 @@ test("a sandbox that is lost says whose it was, and leads to what is known of it
   const payload = { sandbox_id: "b1", agent: "tester", reason: "its machine is gone" };
   expect(wordsOf("sandbox_lost", payload)).toEqual({
     state: "failed",
-    title: "A sandbox of tester is lost",
+    title: "A sandbox of tester was lost",
     more: "its machine is gone",
     about: { kind: "sandbox", id: "b1" },
   });
@@ -47,5 +47,5 @@ test("an unknown kind, or a payload that is none, is still told", () => {
     title: "Disk is full",
     more: '{"free":1}',
   });
-  expect(wordsOf("run_failed", null).title).toBe("A run of a workflow has failed");
+  expect(wordsOf("run_failed", null).title).toBe("A run of a workflow failed");
 });

@@ -1,6 +1,6 @@
-import { writeJson } from "@/api/json";
-import { formatExactTime, formatMoney } from "@/ui/format";
-import type { State } from "@/ui/mark";
+import { formatExactTime, formatMoney } from "@/lib/format";
+import { writeJson } from "@/lib/json";
+import type { State } from "./states";
 
 /** What people are told, in the words that Telegram has for it, too. */
 export interface Told {
@@ -18,7 +18,7 @@ const scopes: Record<string, string> = {
   service: "service",
   task: "task",
   run: "workflow run",
-  user: "person",
+  user: "user",
 };
 
 export function wordsOf(kind: string, given: unknown): Told {
@@ -31,50 +31,50 @@ export function wordsOf(kind: string, given: unknown): Told {
 const words: Record<string, (it: Payload) => Told> = {
   budget_threshold: (it) => ({
     state: it.threshold_percent === 100 ? "failed" : "person",
-    title: `${subject(it)} has spent ${text(it.threshold_percent)} % of its budget`,
+    title: `${subject(it)} has spent ${text(it.threshold_percent)}% of its budget`,
     more: `${money(it.spent_usd)} of ${money(it.budget_usd)}`,
     ...about(text(it.scope), it.scope_id),
   }),
   service_suspended: (it) => ({
     state: "failed",
-    title: `${subject(it)} is suspended: its budget is spent`,
+    title: `${subject(it)} is suspended: its budget is used up`,
     more:
       whoSpent(it) +
-      (it.substitute ? `${text(it.substitute)} is billed instead` : "Its tasks wait"),
+      (it.substitute ? `${text(it.substitute)} is used as the fallback` : "Its tasks are waiting"),
     ...about("service", it.service_id),
   }),
   service_deferred: (it) => ({
     state: "waiting",
-    title: `${text(it.service)} is put off for long`,
+    title: `${text(it.service)} is deferred for a long time`,
     more: [`until ${moment(it.until)}`, text(it.reason)].filter(Boolean).join(": "),
     ...about("service", it.service_id),
   }),
   stopped: (it) => stop(it, "stopped", "paused"),
-  resumed: (it) => ({ ...stop(it, "going on again", "going on again"), state: "done" }),
+  resumed: (it) => ({ ...stop(it, "resumed", "resumed"), state: "done" }),
   approvals_waiting: (it) => ({
     state: "person",
-    title: it.waiting === 1 ? "An approval waits" : `${text(it.waiting)} approvals wait`,
+    title: it.waiting === 1 ? "1 approval is pending" : `${text(it.waiting)} approvals are pending`,
     more: [`since ${moment(it.oldest_at)}`, text(it.title)].filter(Boolean).join(": "),
   }),
   approval_requested: (it) => ({
     state: "person",
-    title: "An approval was asked for",
+    title: "Approval requested",
     more: text(it.subject),
   }),
   tasks_starve: (it) => ({
     state: "person",
-    title: "Tasks wait, and no agent can take them",
+    title: "No online agent has the capabilities that queued tasks require",
     more: list(it.capabilities),
   }),
   run_failed: (it) => ({
     state: "failed",
-    title: `A run of ${text(it.workflow) || "a workflow"} has failed`,
+    title: `A run of ${text(it.workflow) || "a workflow"} failed`,
     more: text(it.reason),
     ...about("run", it.run_id),
   }),
   schedule_paused: (it) => ({
     state: "person",
-    title: `The schedule ${text(it.schedule)} has paused itself`,
+    title: `The schedule ${text(it.schedule)} was paused automatically`,
     more: text(it.reason),
   }),
   sandbox_suspended: (it) => ({
@@ -85,14 +85,14 @@ const words: Record<string, (it: Payload) => Told> = {
   }),
   sandbox_lost: (it) => ({
     state: "failed",
-    title: `A sandbox of ${text(it.agent) || "an agent"} is lost`,
+    title: `A sandbox of ${text(it.agent) || "an agent"} was lost`,
     more: text(it.reason),
     ...about("sandbox", it.sandbox_id),
   }),
   sandbox_runner_silent: (it) => ({
     state: "failed",
-    title: "Nobody makes sandboxes",
-    more: `The runner ${text(it.runner)} is silent since ${moment(it.since)}`,
+    title: "The sandbox runner is offline",
+    more: `The runner ${text(it.runner)} has not reported since ${moment(it.since)}`,
   }),
   costly_tasks: (it) => ({
     state: "person",
@@ -119,7 +119,7 @@ function stop(it: Payload, everything: string, one: string): Told {
 /** A sentence to begin with, where an agent's cost has suspended a service. */
 function whoSpent(it: Payload): string {
   const figures = `${money(it.spent_usd)} of ${money(it.budget_usd)}`;
-  return it.agent ? `${figures}, the last by ${text(it.agent)}. ` : "";
+  return it.agent ? `${figures}, last charged by ${text(it.agent)}. ` : "";
 }
 
 function subject(it: Payload): string {

@@ -1,6 +1,6 @@
-/** What is said of a request where the API itself says nothing. */
+/** Errors for which the API itself gives no message. */
 export const texts = {
-  answered: (status: number) => `The API answered ${status}.`,
-  unreachable: "devart cannot be reached; check the connection",
+  answered: (status: number) => `The API responded with status ${status}.`,
+  unreachable: "Cannot reach devart. Check your connection",
   failed: "Something went wrong.",
 };

@@ -1,18 +1,18 @@
-import { devartCommand } from "@/ui/format";
+import { devartCommand } from "@/lib/format";
 
 export const texts = {
   title: "Audit",
-  who: "Who",
-  what: "What",
+  who: "Actor",
+  what: "Action",
   changes: "Changes",
-  when: "When",
-  kind: "Kind of thing",
-  row: "Id of the thing",
-  none: "Nothing was changed yet",
+  when: "Time",
+  kind: "Resource type",
+  row: "Resource ID",
+  none: "No changes yet",
   noneBody:
-    "Here is who changed people, settings, agents, services, prices and workflows, and how. This changes something:",
+    "The audit log records changes to users, settings, agents, services, prices and workflows. Try this command:",
   noneCommand: devartCommand("agent", "register", "worker"),
-  toSettings: "See what can be changed",
+  toSettings: "Open settings",
 
   actions: { insert: "Added", update: "Changed", delete: "Deleted" } as Record<string, string>,
   things: {
@@ -27,7 +27,7 @@ export const texts = {
     service_accounts: "service account",
     service_prices: "price",
     service_registry: "service",
-    stops: "stop",
+    stops: "stop or pause",
     system_settings: "setting",
     tasks: "task",
     telegram_links: "Telegram link",
@@ -35,15 +35,15 @@ export const texts = {
     workflows: "workflow",
   } as Record<string, string>,
 
-  changed: "What changed",
-  content: "What it was",
-  made: "What it is",
-  whole: "The whole row",
+  changed: "Changes",
+  content: "Deleted values",
+  made: "New values",
+  whole: "Full row",
   before: "before",
   after: "after",
   empty: "empty",
-  same: (lines: number) => (lines === 1 ? "1 line as before" : `${lines} lines as before`),
-  more: "More",
-  all: "All changes of it",
-  allBy: "All by them",
+  same: (lines: number) => (lines === 1 ? "1 unchanged line" : `${lines} unchanged lines`),
+  more: "Related",
+  all: "All changes to this resource",
+  allBy: "All changes by this actor",
 };

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { cronInWords } from "./cron";
 
 test.each([
-  ["0 3 * * *", "Each day at 03:00"],
-  ["@daily", "Each day at 00:00"],
-  ["30 8 * * mon-fri", "Each weekday at 08:30"],
-  ["30 8 * * 1,wed", "Each Monday and Wednesday at 08:30"],
-  ["0 9 * * 7", "Each Sunday at 09:00"],
-  ["*/15 * * * *", "Each 15 minutes"],
-  ["5 * * * *", "Each hour, at minute 5"],
-  ["0 */6 * * *", "Each 6 hours"],
+  ["0 3 * * *", "Every day at 03:00"],
+  ["@daily", "Every day at 00:00"],
+  ["30 8 * * mon-fri", "Every weekday at 08:30"],
+  ["30 8 * * 1,wed", "Every Monday and Wednesday at 08:30"],
+  ["0 9 * * 7", "Every Sunday at 09:00"],
+  ["*/15 * * * *", "Every 15 minutes"],
+  ["5 * * * *", "Every hour, at minute 5"],
+  ["0 */6 * * *", "Every 6 hours"],
   ["0 0 1 * *", "On day 1 of each month at 00:00"],
 ])("%s is told in words", (cron, words) => {
   expect(cronInWords(cron)).toBe(words);

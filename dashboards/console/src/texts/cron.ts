@@ -1,8 +1,8 @@
 const macros: Record<string, string> = {
-  "@hourly": "Each hour",
-  "@daily": "Each day at 00:00",
-  "@midnight": "Each day at 00:00",
-  "@weekly": "Each Sunday at 00:00",
+  "@hourly": "Every hour",
+  "@daily": "Every day at 00:00",
+  "@midnight": "Every day at 00:00",
+  "@weekly": "Every Sunday at 00:00",
   "@monthly": "On day 1 of each month at 00:00",
   "@yearly": "On 1 January at 00:00",
   "@annually": "On 1 January at 00:00",
@@ -22,22 +22,22 @@ export function cronInWords(cron: string): string | null {
   if (at === null) return null;
   if (day === "*") {
     const names = namesOf(weekday);
-    return names && `Each ${names} at ${at}`;
+    return names && `Every ${names} at ${at}`;
   }
   return weekday === "*" && isNumber(day) ? `On day ${Number(day)} of each month at ${at}` : null;
 }
 
 function ofEachDay(minute: string, hour: string): string | null {
   const at = timeOf(minute, hour);
-  if (at !== null) return `Each day at ${at}`;
-  if (hour === "*" && minute === "*") return "Each minute";
+  if (at !== null) return `Every day at ${at}`;
+  if (hour === "*" && minute === "*") return "Every minute";
   const minutes = stepOf(minute);
-  if (hour === "*" && minutes) return 60 % minutes === 0 ? `Each ${minutes} minutes` : null;
+  if (hour === "*" && minutes) return 60 % minutes === 0 ? `Every ${minutes} minutes` : null;
   if (!isNumber(minute)) return null;
   const past = Number(minute) === 0 ? "" : `, at minute ${Number(minute)}`;
   const hours = stepOf(hour);
-  if (hours && 24 % hours === 0) return `Each ${hours} hours${past}`;
-  return hour === "*" ? `Each hour${past}` : null;
+  if (hours && 24 % hours === 0) return `Every ${hours} hours${past}`;
+  return hour === "*" ? `Every hour${past}` : null;
 }
 
 function timeOf(minute: string, hour: string): string | null {

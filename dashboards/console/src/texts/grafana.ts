@@ -1,6 +1,6 @@
 export const texts = {
   title: "Grafana",
-  tasks: "Tasks and money",
+  tasks: "Tasks and costs",
   operations: "Operations",
   period: "Period",
   periods: [
@@ -13,5 +13,5 @@ export const texts = {
   open: "Open in Grafana",
   empty: "Are the panels empty?",
   emptyBody:
-    "Sign in to Grafana in another tab first. It must also allow this: GF_SECURITY_ALLOW_EMBEDDING=true.",
+    "Sign in to Grafana in another tab first. Grafana must also allow embedding: GF_SECURITY_ALLOW_EMBEDDING=true.",
 };

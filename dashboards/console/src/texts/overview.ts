@@ -1,4 +1,4 @@
-import { formatCount } from "@/ui/format";
+import { formatCount } from "@/lib/format";
 
 function counted(count: number, one: string, many: string): string {
   return `${formatCount(count)} ${count === 1 ? one : many}`;
@@ -11,51 +11,52 @@ function tasks(count: number, isMore = false): string {
 
 export const texts = {
   title: "Overview",
-  now: "Now",
-  fine: "Everything runs",
-  idle: "All is quiet",
+  now: "Status",
+  fine: "Running normally",
+  idle: "Idle",
   stopped: "Everything is stopped",
-  wrong: (count: number) => (count === 1 ? "One thing is wrong" : `${count} things are wrong`),
-  watch: (count: number) => (count === 1 ? "One thing to watch" : `${count} things to watch`),
+  wrong: (count: number) =>
+    count === 1 ? "1 problem needs attention" : `${count} problems need attention`,
+  watch: (count: number) => counted(count, "warning", "warnings"),
   work: (working: number, queued: number, agents: number) =>
-    `${counted(working, "task", "tasks")} in progress, ${formatCount(queued)} in the queue, ${agents === 0 ? "no agent" : counted(agents, "agent", "agents")} running`,
+    `${counted(working, "task", "tasks")} in progress, ${formatCount(queued)} queued, ${counted(agents, "agent", "agents")} online`,
   others: (count: number) => `and ${count} more`,
 
-  stopHolds: "Nothing is handed out or spent until somebody lets work go on",
-  suspended: (service: string) => `${service} has spent its budget`,
+  stopHolds: "Agents cannot claim tasks or spend money until work is resumed",
+  suspended: (service: string) => `${service} has used up its budget`,
   nearLimit: (service: string, percent: number) => `${service} has ${percent}% of its budget left`,
-  noAgents: (count: number) => `${tasks(count)} in the queue, and no agent is here`,
+  noAgents: (count: number) => `${tasks(count)} queued, but no agent is online`,
   failed: (count: number) => `${tasks(count)} failed in the last two hours`,
-  stuck: (count: number) => `${tasks(count)} stuck, with nothing that moves ${count === 1 ? "it" : "them"} on`,
-  starved: (count: number) => `${tasks(count)} that no agent here can take`,
+  stuck: (count: number) => `${tasks(count)} stuck`,
+  starved: (count: number) => `${tasks(count)} that no online agent can claim`,
 
   cost: "Spent today",
-  held: "set aside",
+  held: "reserved",
   lastDay: "in the last 24 hours",
   runsOut: "may run out",
-  lasts: "All budgets last until they start again.",
+  lasts: "No budget is forecast to run out before it resets.",
 
-  waiting: "Waits for you",
-  waitingOthers: "Waits for people",
-  nothingWaits: "Nothing waits for a person.",
+  waiting: "Waiting for you",
+  waitingOthers: "Waiting for an approver",
+  nothingWaits: "The inbox is empty.",
   openInbox: "Open inbox",
   kinds: {
     approval: (count: number) => counted(count, "approval", "approvals"),
-    task: (count: number) => counted(count, "failed task", "failed tasks"),
+    task: (count: number) => counted(count, "failure to review", "failures to review"),
     run: (count: number) => counted(count, "failed run", "failed runs"),
     schedule: (count: number) => counted(count, "paused schedule", "paused schedules"),
-    stop: (count: number) => counted(count, "stop", "stops"),
+    stop: (count: number) => counted(count, "stop or pause", "stops or pauses"),
     starved: (count: number) => `${formatCount(count)} without an agent`,
     stuck: (count: number) => `${formatCount(count)} stuck`,
   } as Record<string, (count: number) => string>,
   longest: "Waiting longest",
-  external: "From outside",
+  external: "Untrusted",
 
-  budgets: "Nearest to their limits",
+  budgets: "Budgets closest to their limit",
   allServices: "All services",
   suspendedMark: "Suspended",
-  putOffMark: "Put off",
-  backAt: "Back",
+  putOffMark: "Deferred",
+  backAt: "Resumes",
   noLimits: "No service has a limit yet.",
 
   day: "Last 24 hours",
@@ -68,12 +69,13 @@ export const texts = {
   queue: "Tasks",
   allTasks: "All tasks",
   more: (count: number) => `${formatCount(count)}+`,
-  agents: "What agents do",
+  agents: "Agent activity",
   allAgents: "All agents",
-  nobodyWorks: "No agent works on anything now.",
-  agentWords: { BUSY: "Working", IDLE: "Ready", OFFLINE: "Offline", DEACTIVATED: "Deactivated" },
+  nobodyWorks: "No agent is running a task.",
+  agentWords: { BUSY: "Working", IDLE: "Idle", OFFLINE: "Offline", DEACTIVATED: "Deactivated" },
 
-  nothingYet: "Nothing has run here yet",
-  nothingYetBody: "This command registers an agent, gives it work and spends a few cents of play money.",
-  ownAgent: "Or begin with an agent of your own",
+  nothingYet: "No activity yet",
+  nothingYetBody:
+    "The demo registers an agent, gives it tasks and records a few cents of simulated spending.",
+  ownAgent: "Or register your own agent",
 };

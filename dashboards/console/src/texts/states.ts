@@ -1,13 +1,13 @@
 /** What the API's words for how things stand are for people. */
 export const texts = {
   marks: {
-    queued: "Waiting for its turn",
+    queued: "Queued",
     working: "Working",
     waiting: "Waiting",
-    person: "Needs a person",
+    person: "Needs attention",
     done: "Done",
     failed: "Failed",
-    off: "Off",
+    off: "Inactive",
   },
   tasks: {
     BLOCKED: "Blocked",
@@ -33,26 +33,26 @@ export const texts = {
     PROVISIONING: "Starting",
     RUNNING: "Running",
     SUSPENDED: "Suspended",
-    TERMINATING: "Ending",
-    TERMINATED: "Ended",
+    TERMINATING: "Terminating",
+    TERMINATED: "Terminated",
     FAILED: "Failed",
     LOST: "Lost",
   },
   /** What a task can wait for. */
   waits: {
-    money: "Waits for money",
-    people: "Waits for a person",
-    event: "Waits for an event",
-    time: "Waits for its time",
-    children: "Waits for its children",
-    tasks: "Waits for other tasks",
+    money: "Waiting for budget",
+    people: "Waiting for approval",
+    event: "Waiting for an event",
+    time: "Sleeping",
+    children: "Waiting for child tasks",
+    tasks: "Waiting for dependencies",
   },
   /** The entries of the ledger. */
   charges: {
     hold: "Held",
     settle: "Spent",
-    release: "Given back",
-    overage: "Beyond the hold",
+    release: "Released",
+    overage: "Overage",
     adjustment: "Corrected",
   } as Record<string, string>,
   /** What waits for people. */
@@ -60,16 +60,16 @@ export const texts = {
     command: "Command",
     publish: "Publication",
     sandbox: "Sandbox",
-    step: "Step for once",
+    step: "Run-once step",
     task: "Task",
     budget: "Budget",
-    grant: "Standing grant",
+    grant: "Standing approval",
     item: "Marketplace",
     failed: "Failed task",
     run: "Failed run",
-    schedule: "Schedule paused itself",
-    stop: "Stopped by a person",
-    starved: "No agent can take it",
+    schedule: "Schedule paused automatically",
+    stop: "Stopped by a user",
+    starved: "No matching agent",
     stuck: "Stuck task",
   },
   paused: "Work is paused",
@@ -81,3 +81,6 @@ export const texts = {
     task: "A task is paused",
   } as Record<string, string>,
 };
+
+export type State = keyof typeof texts.marks;
+export type Matter = keyof typeof texts.matters;

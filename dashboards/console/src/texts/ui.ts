@@ -1,3 +1,5 @@
+import { postCommand } from "@/lib/format";
+
 /** What the shared parts say. */
 export const texts = {
   unknown: "–",
@@ -8,8 +10,8 @@ export const texts = {
   retry: "Try again",
   loading: "Loading",
   clearFilters: "Clear filters",
-  nothingMatches: "Nothing matches these filters",
-  failedTitle: "This could not be loaded",
+  nothingMatches: "No results match these filters",
+  failedTitle: "Could not load this data",
   loadingMore: "Loading more…",
   all: (count: number) => (count === 1 ? "1 row" : `${count.toLocaleString("en")} rows`),
   someRows: (count: number) => `${count.toLocaleString("en")} rows, more below`,
@@ -20,10 +22,10 @@ export const texts = {
   clearSelection: "Clear selection",
   choose: "Choose",
   search: "Search",
-  noOptions: "Nothing found",
+  noOptions: "No results",
   add: (text: string) => `Add “${text}”`,
   remove: (label: string) => `Remove ${label}`,
-  notJson: (reason: string) => `This is no JSON: ${reason}`,
+  notJson: (reason: string) => `Invalid JSON: ${reason}`,
   showMore: (count: number) => `Show ${count.toLocaleString("en")} more`,
   showAll: (size: string) => `Show all (${size})`,
   showAsTable: "Show as table",
@@ -31,23 +33,44 @@ export const texts = {
   time: "Time",
   withinHour: "within an hour",
   timeline: "Timeline",
-  noData: "Nothing in this period",
+  noData: "No data in this period",
   spent: "spent",
   held: "held",
   left: "left",
   over: "over",
   noLimit: "no limit",
-  fieldsAsJson: "This is edited as JSON.",
+  fieldsAsJson: "Edit this value as JSON.",
   editAsForm: "Edit as form",
   editAsJson: "Edit as JSON",
   optional: "optional",
-  needed: "It is needed.",
+  needed: "This field is required.",
   rowActions: "Actions",
   sandboxes: "Sandboxes",
   image: "Image",
-  ends: "Ends",
+  ends: "Expires",
   cost: "Cost",
-  /** A task that people are asked about. */
-  question: '{"title": "Say hello", "needs_approval": true}',
   exactly: (usd: string) => `Exactly ${usd}`,
+  traceback: "Traceback",
+  period: "Period",
+  periods: {
+    today: "Today",
+    yesterday: "Yesterday",
+    "7d": "Last 7 days",
+    "30d": "Last 30 days",
+    "90d": "Last 90 days",
+    month: "This month",
+    "last-month": "Last month",
+  },
+  anyTime: "Any time",
+  customPeriod: "Custom range",
+  hourFrom: (time: string) => `Hour from ${time}`,
+  firstDay: "First day",
+  lastDay: "Last day",
+  utc: "UTC",
+  invalidPeriod: (most: number) => `Choose a range of 1 to ${most} days.`,
 };
+
+/** Creates a task that needs approval. */
+export function questionCommand(apiUrl: string): string {
+  return postCommand(`${apiUrl}/api/tasks`, "supervisor", '{"title": "Say hello", "needs_approval": true}');
+}

@@ -1,5 +1,5 @@
 import type { CSSProperties, ReactNode } from "react";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 
 interface BarProps {
   className?: string;

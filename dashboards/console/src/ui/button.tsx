@@ -1,7 +1,7 @@
 import type { LucideIcon } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
 import { type Role, useCan } from "@/api/roles";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 import { Tooltip } from "./tooltip";
 
 export interface ButtonProps extends Omit<ComponentProps<"button">, "disabled"> {

@@ -1,6 +1,6 @@
 import { CircleAlert, Info, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 
 const tones = {
   info: { icon: Info, look: "bg-sunken text-ink" },

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import { PageLink } from "@/app/links";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
+import { PageLink } from "@/routing/links";
 
 interface CardProps {
   title?: ReactNode;

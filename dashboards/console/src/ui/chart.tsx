@@ -1,49 +1,21 @@
+import { useNavigate } from "@tanstack/react-router";
 import { ChartLine, Table2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { cx } from "@/lib/cx";
+import { formatCount, formatExactTime } from "@/lib/format";
+import { PageLink } from "@/routing/links";
 import { texts } from "@/texts/ui";
 import { IconButton } from "./button";
-import { cx } from "./cx";
-import { formatCount, formatExactTime } from "./format";
-import type { State } from "./mark";
+import { hueOf, type TimeChartProps } from "./chart-series";
 import { Skeleton } from "./states";
 import { Table } from "./table";
 
 const Plot = lazy(() => import("./plot"));
 
-export interface Series {
-  label: string;
-  /** One for each time; null leaves a gap. */
-  values: readonly (number | null)[];
-  /** A state's hue; left out: one of those that mean nothing, the accent first. */
-  tone?: State;
-}
-
-export interface TimeChartProps {
-  /** ISO or milliseconds, oldest first. */
-  times: readonly (string | number)[];
-  series: readonly Series[];
-  kind?: "line" | "area" | "bars";
-  /** On top of each other. */
-  stacked?: boolean;
-  format?: (value: number) => string;
-  height?: number;
-  /** What it shows, read aloud and above the table. */
-  label: string;
-}
-
-/** So many series without a state can be told apart. */
-const HUES = 5;
-
-/** The CSS variable of a series' colour. */
-export function hueOf(series: Series, at: number): string {
-  const { tone } = series;
-  if (tone === undefined) return `--series-${(at % HUES) + 1}`;
-  return tone === "off" ? "--faint" : `--${tone}`;
-}
-
 /** Numbers over time; the same as a table at the press of a button. */
 export function TimeChart(props: TimeChartProps) {
-  const { times, series, format = formatCount, height = 180, label } = props;
+  const { times, series, format = formatCount, height = 180, label, link } = props;
+  const navigate = useNavigate();
   const [isTable, setTable] = useState(false);
   const [at, setAt] = useState<number | null>(null);
   const isEmpty = times.length === 0;
@@ -84,7 +56,8 @@ export function TimeChart(props: TimeChartProps) {
                 header: texts.time,
                 width: "",
                 phone: "title",
-                cell: (row) => formatExactTime(row.time),
+                cell: ({ time, index }) =>
+                  link ? <PageLink {...link(index)}>{formatExactTime(time)}</PageLink> : formatExactTime(time),
               },
               ...series.map((it) => ({
                 id: it.label,
@@ -98,7 +71,13 @@ export function TimeChart(props: TimeChartProps) {
           />
         ) : (
           <Suspense fallback={<Skeleton height={height} />}>
-            <Plot {...props} format={format} height={height} onPoint={setAt} />
+            <Plot
+              {...props}
+              format={format}
+              height={height}
+              onPoint={setAt}
+              onOpen={link && ((index) => void navigate(link(index)))}
+            />
           </Suspense>
         )}
       </div>

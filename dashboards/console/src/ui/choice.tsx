@@ -1,8 +1,8 @@
 import { Check, ChevronDown } from "lucide-react";
 import { Checkbox as RadixCheckbox, Select as Radix, Switch as RadixSwitch } from "radix-ui";
 import type { ReactNode } from "react";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
-import { cx } from "./cx";
 import { inputClass } from "./input";
 import { itemClass, menuClass } from "./menu-look";
 

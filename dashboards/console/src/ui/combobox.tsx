@@ -2,9 +2,9 @@ import { useQuery } from "@tanstack/react-query";
 import { Check, ChevronDown, X } from "lucide-react";
 import { Popover } from "radix-ui";
 import { type KeyboardEvent, type ReactNode, useId, useState } from "react";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import type { Option } from "./choice";
-import { cx } from "./cx";
 import { inputClass } from "./input";
 import { itemClass, menuClass } from "./menu-look";
 

@@ -1,8 +1,8 @@
 import { Check, Copy as CopyIcon } from "lucide-react";
 import { useEffect, useState } from "react";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
-import { cx } from "./cx";
 import { toast } from "./toast";
 import { Tooltip } from "./tooltip";
 

@@ -10,16 +10,16 @@ import {
   useRef,
   useState,
 } from "react";
-import type { List } from "@/api/list";
 import { useCan } from "@/api/roles";
-import { useKeys } from "@/app/keys";
-import { EntityLink, wantsTab } from "@/app/links";
-import { useOpen } from "@/app/open";
-import { useSearch, useSetSearch } from "@/app/url";
+import { cx } from "@/lib/cx";
+import { useKeys } from "@/lib/keys";
+import type { List } from "@/live/list";
+import { EntityLink, wantsTab } from "@/routing/links";
+import { useOpen } from "@/routing/open";
+import { useSearch, useSetSearch } from "@/routing/url";
 import { texts } from "@/texts/ui";
 import { Button, IconButton } from "./button";
 import { Checkbox } from "./choice";
-import { cx } from "./cx";
 import { News } from "./news";
 import { EmptyState, ErrorState, Skeleton } from "./states";
 import { useWidth } from "./use-width";

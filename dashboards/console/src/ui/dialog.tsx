@@ -2,11 +2,11 @@ import { useBlocker } from "@tanstack/react-router";
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { ReactNode } from "react";
-import type { Form } from "@/api/form";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
+import type { Form } from "./form";
 import { Button, IconButton } from "./button";
 import { Callout } from "./callout";
-import { cx } from "./cx";
 
 export interface DialogProps {
   open: boolean;

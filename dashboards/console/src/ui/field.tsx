@@ -1,6 +1,6 @@
 import { type ReactNode, useId } from "react";
-import type { Bound, Form } from "@/api/form";
 import { texts } from "@/texts/ui";
+import type { Bound, Form } from "./form";
 
 interface FieldProps<V extends object, K extends keyof V & string> {
   form: Form<V>;

@@ -1,6 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import type { ReactNode } from "react";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 
 interface FoldButtonProps {
   isOpen: boolean;

@@ -1,7 +1,9 @@
-import { type ReactNode, useMemo } from "react";
-import { cx } from "./cx";
+import { type ReactNode, useMemo, useRef } from "react";
+import { cx } from "@/lib/cx";
+import { arrowOf, geometryOf, NODE_HEIGHT } from "./graph-geometry";
 import { type Edge, layout } from "./graph-layout";
 import { Mark, markWord, type State } from "./mark";
+import { useWidth } from "./use-width";
 
 export interface GraphNode {
   id: string;
@@ -23,61 +25,34 @@ interface GraphProps {
   isLate?: boolean;
 }
 
-const WIDTH = 184;
-const HEIGHT = 48;
-const GAP_X = 56;
-const GAP_Y = 16;
+const PADDING = 16;
 
-/** What leads to what, from left to right. */
+/** What leads to what, from left to right; from top to bottom where that does not fit. */
 export function Graph({ nodes, edges, label, onOpen, openId, isLate = false }: GraphProps) {
-  const shape = JSON.stringify([nodes.map((node) => node.id), edges]);
-  const places = useMemo(
-    () => {
-      const placed = layout(
-        nodes.map((node) => node.id),
-        edges,
-        isLate,
-      );
-      return new Map(
-        placed.map(({ id, layer, row }) => [
-          id,
-          { x: layer * (WIDTH + GAP_X), y: row * (HEIGHT + GAP_Y) },
-        ]),
-      );
-    },
-    // States and costs change all the time; the places do not.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
-    [shape],
-  );
-  const width = Math.max(...[...places.values()].map(({ x }) => x + WIDTH), 0);
-  const height = Math.max(...[...places.values()].map(({ y }) => y + HEIGHT), 0);
+  const ref = useRef<HTMLDivElement>(null);
+  const room = useWidth(ref) - PADDING;
+  const ids = nodes.map((node) => node.id);
+  // States and costs change all the time; the places do not.
+  // eslint-disable-next-line react-hooks/exhaustive-deps
+  const placed = useMemo(() => layout(ids, edges, isLate), [JSON.stringify([ids, edges])]);
+  const geometry = geometryOf(placed, room);
+  const { places, nodeWidth, width, height } = geometry;
   return (
     // Scrolled by keyboard, too.
     // eslint-disable-next-line jsx-a11y/no-noninteractive-tabindex
-    <div role="group" aria-label={label} tabIndex={0} className="scroll-slim overflow-auto p-2">
+    <div ref={ref} role="group" aria-label={label} tabIndex={0} className="scroll-slim overflow-auto p-2">
       <div className="relative mx-auto" style={{ width, height }}>
         <svg aria-hidden width={width} height={height} className="absolute inset-0 text-line-strong">
           {edges.map((edge) => {
             const [from, to] = [places.get(edge.from), places.get(edge.to)];
             if (!from || !to) return null;
-            const [x1, y1, x2, y2] = [from.x + WIDTH, from.y + HEIGHT / 2, to.x, to.y + HEIGHT / 2];
-            const bend = Math.max(GAP_X / 2, Math.abs(x2 - x1) / 2);
+            const { line, head, middle } = arrowOf(from, to, geometry);
             return (
               <g key={`${edge.from} ${edge.to}`}>
-                <path
-                  d={`M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2 - 4} ${y2}`}
-                  fill="none"
-                  stroke="currentColor"
-                  strokeWidth="1.5"
-                />
-                <path d={`M${x2 - 6} ${y2 - 3.5}L${x2} ${y2}l-6 3.5z`} fill="currentColor" />
+                <path d={line} fill="none" stroke="currentColor" strokeWidth="1.5" />
+                <path d={head} fill="currentColor" />
                 {edge.label && (
-                  <text
-                    x={(x1 + x2) / 2}
-                    y={(y1 + y2) / 2 - 4}
-                    textAnchor="middle"
-                    className="fill-muted text-xs"
-                  >
+                  <text x={middle.x} y={middle.y - 4} textAnchor="middle" className="fill-muted text-xs">
                     {edge.label}
                   </text>
                 )}
@@ -92,7 +67,7 @@ export function Graph({ nodes, edges, label, onOpen, openId, isLate = false }: G
             node.id === openId ? "border-accent" : "border-line-strong",
             onOpen && "transition-colors hover:bg-hover",
           );
-          const style = { left: place?.x, top: place?.y, width: WIDTH, height: HEIGHT };
+          const style = { left: place?.x, top: place?.y, width: nodeWidth, height: NODE_HEIGHT };
           const body = (
             <>
               {node.state ? (

@@ -1,5 +1,5 @@
 import type { ComponentProps } from "react";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 
 export const inputClass = cx(
   "w-full rounded border border-line-strong bg-surface px-2 text-sm text-ink transition-colors",

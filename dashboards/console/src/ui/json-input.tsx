@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { readJson, writeJson } from "@/api/json";
+import { cx } from "@/lib/cx";
+import { readJson, writeJson } from "@/lib/json";
 import { texts } from "@/texts/ui";
-import { cx } from "./cx";
 import { Textarea } from "./input";
 
 interface JsonInputProps {

@@ -1,9 +1,9 @@
 import { type ReactNode, useState } from "react";
-import { isObject, writeJson } from "@/api/json";
+import { formatSize } from "@/lib/format";
+import { isObject, writeJson } from "@/lib/json";
 import { texts } from "@/texts/ui";
 import { Copy } from "./copy";
 import { FoldButton } from "./fold-button";
-import { formatSize } from "./format";
 
 /** Longer texts and lists are shown in part, until asked for. */
 const TEXT_SHOWN = 600;

@@ -1,11 +1,11 @@
 import { Hand, Hourglass } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Schemas } from "@/api/types";
-import { texts } from "@/texts/states";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
+import { type State, texts } from "@/texts/states";
 
 /** How something stands. Each has a shape and a hue of its own, everywhere. */
-export type State = "queued" | "working" | "waiting" | "person" | "done" | "failed" | "off";
+export type { State };
 
 const hues: Record<State, string> = {
   queued: "text-queued",

@@ -1,4 +1,4 @@
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 
 /** How menus and lists of options look. */
 export const menuClass =

@@ -2,7 +2,7 @@ import type { LucideIcon } from "lucide-react";
 import { DropdownMenu, Popover as RadixPopover } from "radix-ui";
 import type { ReactElement, ReactNode } from "react";
 import { type Role, useCan } from "@/api/roles";
-import { cx } from "./cx";
+import { cx } from "@/lib/cx";
 import { Keys } from "./keys";
 import { itemClass, menuClass } from "./menu-look";
 

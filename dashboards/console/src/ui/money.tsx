@@ -1,7 +1,7 @@
+import { cx } from "@/lib/cx";
+import { formatExactMoney, formatMoney } from "@/lib/format";
 import { texts } from "@/texts/ui";
 import { Bar, partOf } from "./bar";
-import { cx } from "./cx";
-import { formatExactMoney, formatMoney } from "./format";
 import { Tooltip } from "./tooltip";
 
 interface MoneyProps {
@@ -12,7 +12,7 @@ interface MoneyProps {
   className?: string;
 }
 
-/** To the cent; six digits on hover. */
+/** Rounded; six digits on hover. */
 export function Money({ usd, of, className }: MoneyProps) {
   const isKnown = usd !== null && usd !== undefined;
   const text = (

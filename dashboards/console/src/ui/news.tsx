@@ -1,6 +1,6 @@
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
-import { cx } from "./cx";
 
 interface NewsProps {
   count: number;

@@ -1,14 +1,15 @@
 import "uplot/dist/uPlot.min.css";
 import { useEffect, useRef } from "react";
 import uPlot from "uplot";
-import { useTheme } from "@/app/theme";
-import { hueOf, type TimeChartProps } from "./chart";
+import { useTheme } from "@/lib/theme";
+import { hueOf, type TimeChartProps } from "./chart-series";
 import { moment } from "./time";
 
 interface PlotProps extends TimeChartProps {
   format: (value: number) => string;
   height: number;
   onPoint: (at: number | null) => void;
+  onOpen: ((at: number) => void) | undefined;
 }
 
 /** The canvas of a chart; loaded with the first one. */
@@ -27,6 +28,10 @@ export default function Plot(props: PlotProps) {
     if (!element) return;
     const made = new uPlot(optionsOf(latest.current, element), dataOf(latest.current), element);
     plot.current = made;
+    if (latest.current.onOpen) made.over.style.cursor = "pointer";
+    made.over.addEventListener("click", ({ clientX }) => {
+      latest.current.onOpen?.(made.posToIdx(clientX - made.over.getBoundingClientRect().left));
+    });
     const observer = new ResizeObserver(() => {
       made.setSize({ width: element.clientWidth, height: latest.current.height });
     });
@@ -104,7 +109,7 @@ function optionsOf(props: PlotProps, element: HTMLElement): uPlot.Options {
         size: 28,
         values: (_, splits, __, ___, step) => splits.map((at) => timeLabel(at * 1_000, step)),
       },
-      { ...axis, size: 56, values: (_, splits) => splits.map(format) },
+      { ...axis, size: 68, values: (_, splits) => splits.map(format) },
     ],
     series: [
       {},

@@ -1,7 +1,7 @@
 import { api } from "@/api/client";
-import { useForm } from "@/api/form";
-import { EntityName } from "@/app/names";
+import { EntityName } from "@/routing/names";
 import { texts } from "@/texts/sandboxes";
+import { useForm } from "./form";
 import { Select } from "./choice";
 import { Combobox } from "./combobox";
 import { FormDialog } from "./dialog";

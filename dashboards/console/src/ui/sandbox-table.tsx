@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { apiQuery } from "@/api/queries";
 import type { Schemas } from "@/api/types";
-import { EntityLink } from "@/app/links";
+import { EntityLink } from "@/routing/links";
 import { texts } from "@/texts/ui";
 import type { Column } from "./data-table";
 import { Mark } from "./mark";

@@ -1,5 +1,5 @@
 import { useId } from "react";
-import { ExactNumber, isObject, numberOf, writeJson } from "@/api/json";
+import { ExactNumber, isObject, numberOf, writeJson } from "@/lib/json";
 import { texts } from "@/texts/ui";
 import { Checkbox, Select } from "./choice";
 import { Combobox } from "./combobox";

@@ -1,10 +1,10 @@
 import { CircleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { ApiError, explain } from "@/api/problem";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
 import { Code } from "./copy";
-import { cx } from "./cx";
 
 interface EmptyStateProps {
   /** What would be here. */

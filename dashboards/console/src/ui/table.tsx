@@ -1,6 +1,6 @@
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import type { Column } from "./data-table";
-import { cx } from "./cx";
 import { News } from "./news";
 import { useSteady } from "./steady";
 

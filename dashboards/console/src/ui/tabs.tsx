@@ -1,6 +1,6 @@
 import { Tabs as Radix } from "radix-ui";
 import type { MouseEvent, ReactNode } from "react";
-import { useSearch, useSetSearch } from "@/app/url";
+import { useSearch, useSetSearch } from "@/routing/url";
 import { Count } from "./time";
 
 export interface Tab {

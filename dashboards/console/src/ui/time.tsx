@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from "react";
+import { cx } from "@/lib/cx";
+import { formatCount, formatDuration, formatExactTime, formatTime } from "@/lib/format";
 import { texts } from "@/texts/ui";
-import { cx } from "./cx";
-import { formatCount, formatDuration, formatExactTime, formatTime } from "./format";
 import { Tooltip } from "./tooltip";
 
 /** One clock for all of a page's times. */

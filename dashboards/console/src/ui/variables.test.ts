@@ -45,7 +45,7 @@ test("a refusal is told beside the variable that it is about", () => {
     texts: "It is too long.",
   });
   expect(errorsByVariable('Variables must fit: "who" is a required property.')).toEqual({
-    who: "It is needed.",
+    who: "This field is required.",
   });
   expect(errorsByVariable("Something else.")).toEqual({ "": "Something else." });
   expect(errorsByVariable(null)).toEqual({});

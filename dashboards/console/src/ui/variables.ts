@@ -1,5 +1,5 @@
-import { isObject } from "@/api/json";
 import { asSentence } from "@/api/problem";
+import { isObject } from "@/lib/json";
 import { texts } from "@/texts/ui";
 import { defaultsOf, type JsonSchema, kindOf } from "./schema-fields";
 

@@ -1,5 +1,5 @@
 import type { Schemas } from "@/api/types";
-import { texts } from "@/texts/states";
+import { type Matter, texts } from "@/texts/states";
 import type { State } from "./mark";
 
 /** What waits for people, as the inbox has it. */
@@ -9,21 +9,7 @@ export type InboxItem = Schemas["InboxItem"] & {
 };
 
 /** What it is about: the subject of an approval, or what else went wrong. */
-export type Matter =
-  | "command"
-  | "publish"
-  | "sandbox"
-  | "step"
-  | "task"
-  | "budget"
-  | "grant"
-  | "item"
-  | "failed"
-  | "run"
-  | "schedule"
-  | "stop"
-  | "starved"
-  | "stuck";
+export type { Matter };
 
 const matters: Record<Matter, State> = {
   command: "person",

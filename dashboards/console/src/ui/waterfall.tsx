@@ -1,8 +1,8 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { cx } from "@/lib/cx";
+import { formatDuration, formatExactTime } from "@/lib/format";
 import { texts } from "@/texts/ui";
-import { cx } from "./cx";
-import { formatDuration, formatExactTime } from "./format";
 import { Mark, markWord, type State } from "./mark";
 import { Money } from "./money";
 import { Parts } from "./parts";
@@ -66,7 +66,7 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
 
   return (
     <div role="list" aria-label={label ?? texts.timeline} className="@container text-sm">
-      <div aria-hidden className="tabular mr-16 ml-[38%] flex justify-between gap-2 pb-1 text-xs whitespace-nowrap text-muted @md:mr-36 @2xl:mr-40">
+      <div aria-hidden className="tabular mr-18 ml-[38%] flex justify-between gap-2 pb-1 text-xs whitespace-nowrap text-muted @md:mr-36 @2xl:mr-40">
         {Array.from({ length: TICKS + 1 }, (_, at) => (
           <span key={at} className={cx(at % 2 === 1 && "hidden @2xl:inline")}>
             {at === 0 ? "0" : formatDuration((whole / TICKS) * at)}
@@ -105,7 +105,7 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
               <span className="tabular hidden w-18 shrink-0 pl-2 text-right text-xs whitespace-nowrap text-muted @md:block @2xl:w-20">
                 {formatDuration(length)}
               </span>
-              <span className="tabular flex w-16 shrink-0 flex-col items-end pl-2 text-xs leading-tight whitespace-nowrap @md:w-18 @2xl:w-20">
+              <span className="tabular flex w-18 shrink-0 flex-col items-end pl-2 text-xs leading-tight whitespace-nowrap @2xl:w-20">
                 {(span.cost ?? 0) > 0 && <Money usd={span.cost} />}
                 {(span.held ?? 0) > 0 && (
                   <span className="text-muted">

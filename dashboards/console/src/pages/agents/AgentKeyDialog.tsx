@@ -1,6 +1,6 @@
-import { api, apiQuery, apiUrl, type Schemas, useAction, useQuery } from "@/api";
+import { api, apiQuery, apiUrl, type Schemas, useQuery } from "@/api";
 import { texts } from "@/texts/agents";
-import { Button, Callout, Code, Copy, Dialog, Mark } from "@/ui";
+import { Button, Callout, Code, Copy, Dialog, Mark, useAction } from "@/ui";
 import { prepareCommand, startCommand } from "./command";
 
 interface AgentKeyDialogProps {

@@ -1,8 +1,8 @@
 import { KeyRound } from "lucide-react";
 import { useState } from "react";
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/agents";
-import { Button, Card, type Column, Table, Time, useConfirm } from "@/ui";
+import { Button, Card, type Column, Table, Time, useAction, useConfirm } from "@/ui";
 import { AgentKeyDialog } from "./AgentKeyDialog";
 import type { AgentDetail, AgentKey } from "./types";
 

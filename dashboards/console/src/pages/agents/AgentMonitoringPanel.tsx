@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
-import { api, patchRows, useList } from "@/api";
+import { api } from "@/api";
 import { choice, EntityLink, FilterBar, useFilters } from "@/app";
-import { useFresh } from "@/live";
+import { patchRows, useFresh, useList } from "@/live";
 import { texts } from "@/texts/agents";
 import { type Column, DataTable, EmptyState, Mark, Money, Time, Tooltip } from "@/ui";
 import { Lane } from "./Lane";

@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, apiQuery, type Schemas, useForm, useQuery } from "@/api";
+import { api, apiQuery, type Schemas, useQuery } from "@/api";
 import { texts } from "@/texts/agents";
-import { Combobox, Field, FormDialog, Input } from "@/ui";
+import { Combobox, Field, FormDialog, Input, useForm } from "@/ui";
 import { AgentKeyDialog } from "./AgentKeyDialog";
 
 /** Registers an agent, then shows its key, once, with what starts it. */

@@ -1,4 +1,4 @@
-import { shellWord } from "@/ui/format";
+import { shellWord } from "@/lib/format";
 
 /** Makes an agent to begin with, in a clone of devart. Its work is still to be written. */
 export const prepareCommand = [

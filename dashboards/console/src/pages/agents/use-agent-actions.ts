@@ -1,7 +1,7 @@
 import { CircleOff, Pause, Play, Power } from "lucide-react";
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/agents";
-import { type MenuItem, useConfirm } from "@/ui";
+import { type MenuItem, useAction, useConfirm } from "@/ui";
 
 interface Actionable {
   id: string;

@@ -1,6 +1,6 @@
 import { useMemo } from "react";
-import { useList } from "@/api";
 import { Actor, choice, entity, FilterBar, Page, PageLink, useFilters, useNames, value } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/audit";
 import { type Column, DataTable, EmptyState, Time, Tooltip } from "@/ui";
 import { type Change, summaryOf } from "./change";

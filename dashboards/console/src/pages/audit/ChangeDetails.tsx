@@ -1,5 +1,6 @@
-import { apiQuery, rowOf, useQuery } from "@/api";
+import { apiQuery, useQuery } from "@/api";
 import { Actor, Details, type DetailsProps, EntityLink, PageLink, Section } from "@/app";
+import { rowOf } from "@/live";
 import { texts } from "@/texts/audit";
 import { formatExactTime, Json, KeyValues, ShortId, Time } from "@/ui";
 import { type Change, thingOf } from "./change";

@@ -1,4 +1,5 @@
-import { type RowOf, writeJson } from "@/api";
+import { writeJson } from "@/api";
+import type { RowOf } from "@/live";
 import { texts } from "@/texts/audit";
 import { type Difference, differences, rowOf } from "./difference";
 

@@ -1,6 +1,7 @@
 import { type ReactNode, useState } from "react";
-import { useList } from "@/api";
 import { EntityLink } from "@/app";
+import type { Period } from "@/lib/periods";
+import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import {
   Bar,
@@ -17,7 +18,6 @@ import {
   Skeleton,
   Table,
 } from "@/ui";
-import type { Period } from "./periods";
 import type { Usage } from "./types";
 
 type Group = keyof typeof texts.groups;

@@ -1,6 +1,6 @@
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/costs";
-import { Field, FormDialog, KeyValues, Money, MoneyInput, Textarea, Time } from "@/ui";
+import { Field, FormDialog, KeyValues, Money, MoneyInput, Textarea, Time, useForm } from "@/ui";
 import type { LedgerEntry } from "./types";
 
 /** Says what a charge really came to. */

@@ -1,33 +1,27 @@
 import { Download } from "lucide-react";
-import { useMemo } from "react";
-import { api, useAction } from "@/api";
-import { choice, Page, useCommands, useFilters } from "@/app";
+import { api } from "@/api";
+import { Page, useCommands, useSearch, useSetSearch } from "@/app";
+import { parsePeriod, type Period, periodOf } from "@/lib/periods";
 import { texts } from "@/texts/costs";
-import { Button, Menu, Select } from "@/ui";
-import { type Period, periodIds, periodOf } from "./periods";
+import { Button, Menu, PeriodPicker, useAction } from "@/ui";
 import { TaskAnalyticsPanel } from "./TaskAnalyticsPanel";
 
-const periods = periodIds.map((value) => ({ value, label: texts.periods[value] }));
 const groups = "day,service,agent,workflow,kind";
 
 export default function CostsPage() {
-  const filters = useFilters({ period: choice(texts.period, periods) });
-  const chosen = filters.values.period ?? "30d";
-  const today = new Date().toISOString().slice(0, 10);
-  const period = useMemo(() => periodOf(chosen, Date.parse(today)), [chosen, today]);
+  const asked = useSearch().period ?? "";
+  const setSearch = useSetSearch();
+  const chosen = parsePeriod(asked, Date.now());
+  const period = chosen ?? periodOf("30d", Date.now());
   return (
     <Page
       title={texts.title}
       actions={
         <>
-          <div className="w-40">
-            <Select
-              label={texts.period}
-              options={periods}
-              value={chosen}
-              onChange={(next) => filters.set({ period: next === "30d" ? undefined : next })}
-            />
-          </div>
+          <PeriodPicker
+            value={chosen ? asked : "30d"}
+            onChange={(next) => setSearch({ period: next === "30d" ? undefined : next })}
+          />
           <Export period={period} />
         </>
       }

@@ -1,5 +1,6 @@
 import { type Schemas, apiQuery, useQuery } from "@/api";
 import { EntityLink } from "@/app";
+import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/costs";
 import { Async, Card, type Column, ForecastTime, formatMoney, Money, MoneyBar, Table, Time } from "@/ui";
 
@@ -66,15 +67,18 @@ const columns: Column<Forecast>[] = [
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: ({ expected_usd, give_or_take_usd: by, budget_usd }) => (
-      <span className="whitespace-nowrap">
-        <Money usd={expected_usd} />
-        <span className="text-muted">
-          {!!by && ` ${texts.giveOrTake(formatMoney(by))}`}
-          {typeof budget_usd === "number" && ` / ${formatMoney(budget_usd)}`}
+    cell: ({ expected_usd, give_or_take_usd: by, budget_usd, days_known }) =>
+      isReliable({ days_known }) ? (
+        <span className="whitespace-nowrap">
+          <Money usd={expected_usd} />
+          <span className="text-muted">
+            {!!by && ` ${texts.giveOrTake(formatMoney(by))}`}
+            {typeof budget_usd === "number" && ` / ${formatMoney(budget_usd)}`}
+          </span>
         </span>
-      </span>
-    ),
+      ) : (
+        <span className="whitespace-nowrap text-muted">{texts.tooEarly}</span>
+      ),
   },
   {
     id: "ends",
@@ -90,8 +94,8 @@ const columns: Column<Forecast>[] = [
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: ({ exhausted_at }) =>
-      exhausted_at ? (
+    cell: ({ exhausted_at, days_known }) =>
+      exhausted_at && isReliable({ days_known }) ? (
         <ForecastTime at={exhausted_at} className="font-medium text-person" />
       ) : (
         <span className="text-faint">–</span>

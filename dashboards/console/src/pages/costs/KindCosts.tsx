@@ -1,7 +1,8 @@
-import { type Schemas, useList } from "@/api";
+import type { Schemas } from "@/api";
+import type { Period } from "@/lib/periods";
+import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import { Button, Card, type Column, Count, ErrorState, Money, Skeleton, Table } from "@/ui";
-import type { Period } from "./periods";
 
 type Costs = Schemas["KindCosts"];
 

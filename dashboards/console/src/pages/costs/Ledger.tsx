@@ -1,7 +1,9 @@
 import { Pencil } from "lucide-react";
 import { useState } from "react";
-import { api, useList } from "@/api";
-import { entity, EntityLink, EntityName, FilterBar, useFilters, value } from "@/app";
+import { api } from "@/api";
+import { entity, EntityLink, EntityName, FilterBar, useFilters, useSearch } from "@/app";
+import type { Period } from "@/lib/periods";
+import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import {
   Badge,
@@ -16,8 +18,8 @@ import {
   Tooltip,
 } from "@/ui";
 import { chargeWord } from "@/ui/charge-word";
+import { findTasks } from "@/ui/find-tasks";
 import { CorrectCharge } from "./CorrectCharge";
-import type { Period } from "./periods";
 import { usageText } from "./spending";
 import type { LedgerEntry } from "./types";
 
@@ -25,15 +27,16 @@ import type { LedgerEntry } from "./types";
 export function Ledger({ period }: { period: Period }) {
   const filters = useFilters({
     service_id: entity(texts.service, "service", findServices),
-    task_id: value(texts.taskId),
+    task_id: entity(texts.task, "task", findTasks),
   });
+  const hasPeriod = useSearch().period !== undefined;
   const charges = useList("/api/charges", { query: { ...period, ...filters.values } });
   return (
     <div className="flex min-h-80 grow flex-col gap-3">
       <FilterBar filters={filters} />
       <DataTable
         compact
-        list={{ ...charges, isFiltered: filters.isOn }}
+        list={{ ...charges, isFiltered: filters.isOn || hasPeriod }}
         columns={columns}
         label={texts.ledger}
         empty={

@@ -1,5 +1,6 @@
-import { api, useAction, useList } from "@/api";
+import { api } from "@/api";
 import { EntityLink } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import {
   Button,
@@ -13,6 +14,7 @@ import {
   Table,
   Time,
   Tooltip,
+  useAction,
   useConfirm,
 } from "@/ui";
 import { useState } from "react";

@@ -1,7 +1,8 @@
 import { api, apiQuery, useQuery } from "@/api";
+import { before, daysOf, type Period, periodText } from "@/lib/periods";
+import { wholeList } from "@/live";
 import { texts } from "@/texts/costs";
 import { Async, Card, formatMoney, Money, Skeleton, Stat, TimeChart } from "@/ui";
-import { before, daysOf, type Period } from "./periods";
 import { growth, seriesOf, sum } from "./spending";
 import type { Usage } from "./types";
 
@@ -31,6 +32,11 @@ export function Spending({ period }: { period: Period }) {
               // The day that it is called, wherever it is looked at.
               times={daysOf(period).map((day) => Date.parse(`${day}T00:00`))}
               series={seriesOf(usage, period, texts.others)}
+              link={(at) => {
+                const day = daysOf(period)[at] ?? period.until;
+                const search = { period: periodText({ since: day, until: day }), event: "charged" };
+                return { to: "/tasks", search: { view: "table", ...search } };
+              }}
             />
           )}
         </Async>
@@ -41,14 +47,14 @@ export function Spending({ period }: { period: Period }) {
 
 function Totals({ period, usage }: { period: Period; usage: Usage[] | undefined }) {
   const earlier = useQuery(
-    apiQuery("/api/analytics/service-usage", { query: { by: "day", limit: 200, ...before(period) } }),
+    wholeList("/api/analytics/service-usage", { query: { by: "day", ...before(period) } }),
   ).data;
   const waste = useQuery(
     apiQuery("/api/analytics/waste", { query: { limit: 200, ...period } }),
   ).data;
   const forecast = useQuery(apiQuery("/api/analytics/forecast", { query: { limit: 200 } })).data;
   const spent = usage && sum(usage.map((it) => it.spent_usd));
-  const spentBefore = earlier && sum(earlier.items.map((it) => it.spent_usd));
+  const spentBefore = earlier && sum(earlier.map((it) => it.spent_usd));
   const wasted = waste && sum(waste.items.map((it) => it.wasted_usd));
   const held = forecast && sum(forecast.items.map((it) => it.held_usd));
   return (
@@ -80,16 +86,22 @@ function compared(by: number | null): string {
 
 /** Each day by service; of more services than can be read here, the days alone. */
 async function loadDays(period: Period, signal: AbortSignal): Promise<Usage[]> {
+  const byService = await loadUsage("day,service", period, signal);
+  if (byService) return byService;
+  const days = (await loadUsage("day", period, signal)) ?? [];
+  return days.map((day) => ({ ...day, service: texts.allServices }));
+}
+
+/** Null if there are too many rows. */
+async function loadUsage(by: string, period: Period, signal: AbortSignal): Promise<Usage[] | null> {
   const rows: Usage[] = [];
   let cursor: number | undefined;
   for (let page = 0; page < MOST_PAGES; page += 1) {
-    const query = { by: "day,service", limit: 200, cursor, ...period };
+    const query = { by, limit: 200, cursor, ...period };
     const answer = await api.get("/api/analytics/service-usage", { query, signal });
     rows.push(...answer.items);
     if (!answer.next_cursor) return rows;
     cursor = Number(answer.next_cursor);
   }
-  const query = { by: "day", limit: 200, ...period };
-  const { items } = await api.get("/api/analytics/service-usage", { query, signal });
-  return items.map((day) => ({ ...day, service: texts.allServices }));
+  return null;
 }

@@ -1,4 +1,5 @@
 import { refetch } from "@/api";
+import type { Period } from "@/lib/periods";
 import { useFresh } from "@/live";
 import { texts } from "@/texts/costs";
 import { Tabs } from "@/ui";
@@ -7,7 +8,6 @@ import { Forecasts } from "./Forecasts";
 import { KindCosts } from "./KindCosts";
 import { Ledger } from "./Ledger";
 import { Outliers } from "./Outliers";
-import type { Period } from "./periods";
 import { Spending } from "./Spending";
 
 /** What work has cost: by task, by service, and each amount. */

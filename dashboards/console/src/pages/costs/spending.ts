@@ -1,4 +1,4 @@
-import { daysOf, type Period } from "./periods";
+import { daysOf, type Period } from "@/lib/periods";
 import type { Usage } from "./types";
 
 export interface Series {

@@ -1,9 +1,10 @@
-import { apiUrl, type RowOf, useList } from "@/api";
+import { apiUrl } from "@/api";
 import { EntityLink } from "@/app";
+import { questionCommand } from "@/texts/ui";
+import { type RowOf, useList } from "@/live";
 import { wordsOf } from "@/texts/alerts";
 import { texts } from "@/texts/health";
 import { type Column, DataTable, EmptyState, Mark, Time, Tooltip } from "@/ui";
-import { questionCommand } from "@/ui/format";
 
 type Alert = RowOf<"/api/alerts">;
 

@@ -1,7 +1,7 @@
 import { RotateCw, Trash2 } from "lucide-react";
 import { useMemo } from "react";
-import { type RowOf, useList } from "@/api";
 import { choice, FilterBar, useFilters } from "@/app";
+import { type RowOf, useList } from "@/live";
 import { texts } from "@/texts/health";
 import { Button, type Column, DataTable, EmptyState, Time } from "@/ui";
 import { useBuried } from "./use-buried";

@@ -1,6 +1,8 @@
 import { RotateCw } from "lucide-react";
-import { api, apiUrl, useAction, useList } from "@/api";
+import { api, apiUrl } from "@/api";
 import { EntityLink } from "@/app";
+import { githubCommand } from "@/lib/format";
+import { useList } from "@/live";
 import { texts } from "@/texts/health";
 import {
   type Column,
@@ -12,8 +14,8 @@ import {
   ShortId,
   Time,
   Tooltip,
+  useAction,
 } from "@/ui";
-import { githubCommand } from "@/ui/format";
 import { aboutOf, type Delivery, outcomeOf } from "./delivery";
 
 /** What GitHub has sent, and the tasks that were made of it. */

@@ -1,6 +1,7 @@
 import { RotateCw, Trash2 } from "lucide-react";
-import { apiQuery, rowOf, type RowOf, useQuery } from "@/api";
+import { apiQuery, useQuery } from "@/api";
 import { Details, type DetailsProps, Section, useCommands, useOpen } from "@/app";
+import { rowOf, type RowOf } from "@/live";
 import { texts } from "@/texts/health";
 import { Button, Code, Json, KeyValues, Mark, ShortId, type State, Time } from "@/ui";
 import { useBuried } from "./use-buried";

@@ -2,7 +2,7 @@ import { useCan } from "@/api";
 import { PageLink } from "@/app";
 import { texts } from "@/texts/health";
 import { Async, Callout, Code, Count, devartCommand, formatDuration, Mark, Skeleton, Stat } from "@/ui";
-import { bridgeState, type Health, logOf, standsStill, totalsOf } from "./health";
+import { bridgeState, type Health, logOf, sidecarsOf, standsStill, totalsOf } from "./health";
 import { Outbox } from "./Outbox";
 import { Sidecars } from "./Sidecars";
 import { useHealth } from "./use-health";
@@ -16,7 +16,7 @@ export function Parts() {
         <div className="flex flex-col gap-4 pb-6">
           <Troubles health={health} />
           <Figures health={health} />
-          <Sidecars bridges={health.bridges} />
+          <Sidecars bridges={sidecarsOf(health)} />
           <Outbox topics={health.outbox} />
         </div>
       )}
@@ -37,8 +37,9 @@ function Loading() {
 function Troubles({ health }: { health: Health }) {
   const isAdmin = useCan()("admin");
   const down = health.bridges.filter((it) => bridgeState(it) === "failed");
+  const impaired = sidecarsOf(health).filter((it) => bridgeState(it) === "person");
   const { buried } = totalsOf(health);
-  if (!standsStill(health) && down.length === 0 && buried === 0) {
+  if (!standsStill(health) && down.length + impaired.length === 0 && buried === 0) {
     return (
       <p className="flex flex-wrap items-center gap-x-2 text-sm">
         <Mark state="done" label={texts.fine} />
@@ -57,6 +58,11 @@ function Troubles({ health }: { health: Health }) {
         <Callout key={bridge.name} tone="failed" title={texts.isDown(bridge.name)}>
           <p className="mb-2">{texts.isDownBody}</p>
           <Code text={devartCommand("logs", logOf(bridge))} />
+        </Callout>
+      ))}
+      {impaired.map(({ name, problem }) => (
+        <Callout key={name} tone="person" title={texts.noSandboxes}>
+          {problem}
         </Callout>
       ))}
       {buried > 0 && (

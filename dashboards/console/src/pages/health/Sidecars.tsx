@@ -4,6 +4,7 @@ import { type Bridge, bridgeState } from "./health";
 
 const words: Partial<Record<State, string>> = {
   done: texts.works,
+  person: texts.notReady,
   failed: texts.down,
   off: texts.unused,
 };

@@ -11,7 +11,7 @@ test("a delivery is about a pull request, a repository, or what it says itself",
 test("what became of it says why", () => {
   const label = (status: string, task_id: string | null, reason: string | null) =>
     outcomeOf({ status, task_id, reason }).label;
-  expect(label("accepted", "1", null)).toBe("Made a task");
-  expect(label("accepted", null, "GitHub reaches devart")).toBe("Noted: GitHub reaches devart");
+  expect(label("accepted", "1", null)).toBe("Task created");
+  expect(label("accepted", null, "GitHub reaches devart")).toBe("Recorded: GitHub reaches devart");
   expect(label("ignored", null, "it is a draft")).toBe("Ignored: it is a draft");
 });

@@ -1,4 +1,4 @@
-import type { RowOf } from "@/api";
+import type { RowOf } from "@/live";
 import { texts } from "@/texts/health";
 import type { State } from "@/ui";
 

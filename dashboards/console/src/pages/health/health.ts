@@ -2,7 +2,10 @@ import type { Answer } from "@/api";
 import type { State } from "@/ui";
 
 export type Health = Answer<"/api/health", "get">;
-export type Bridge = Health["bridges"][number];
+export type Bridge = Health["bridges"][number] & {
+  /** Of a sandbox runner: why it cannot start sandboxes. */
+  problem?: string | null;
+};
 export type Topic = Health["outbox"][number];
 
 /** The API is not ready either, then (`/readyz`). */
@@ -13,9 +16,19 @@ export function standsStill({ maintenance }: Health): boolean {
 }
 
 /** One that has something to deliver and is not connected does not work. */
-export function bridgeState({ topics, connections }: Bridge): State {
-  if (connections > 0) return "done";
+export function bridgeState({ topics, connections, problem }: Bridge): State {
+  if (connections > 0) return problem ? "person" : "done";
   return topics.length > 0 ? "failed" : "off";
+}
+
+/** The sidecars. Every sandbox runner uses the `kubernetes` login, so that row is replaced by the live runners. */
+export function sidecarsOf({ bridges, sandbox_runners }: Health): Bridge[] {
+  const runners = sandbox_runners.filter((runner) => runner.is_alive);
+  return bridges.flatMap((bridge) => {
+    if (bridge.name !== "kubernetes") return [bridge];
+    if (runners.length === 0) return [{ ...bridge, name: "sandbox", connections: 0 }];
+    return runners.map(({ name, problem }) => ({ ...bridge, name: `sandbox (${name})`, problem }));
+  });
 }
 
 /** What `devart logs` calls its log. That of RabbitMQ itself has the plain name. */

@@ -1,6 +1,6 @@
-import { api, useAction } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/health";
-import { useConfirm } from "@/ui";
+import { useAction, useConfirm } from "@/ui";
 
 /** Messages that were given up: some, or all of a topic. */
 export type Buried = { ids: number[] } | { topic: string };

@@ -1,7 +1,7 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { Account, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
-import { Code, KeyValues, Skeleton } from "@/ui";
+import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { type InboxItem, itemTitle, matterOf } from "@/ui/waiting";
 import { ExactText } from "./ExactText";
 import { isAboutTask, stopOf } from "./matters";
@@ -73,7 +73,7 @@ function Step({ approval }: { approval: Schemas["Approval"] }) {
           tries > 0 && [texts.tries, texts.triesOf(tries)],
         ]}
       />
-      {last_error && <Code text={last_error} language={texts.error} />}
+      {last_error && <ErrorText error={last_error} />}
     </Section>
   );
 }
@@ -82,7 +82,7 @@ function Trouble({ item }: { item: InboxItem }) {
   const matter = matterOf(item);
   return (
     <Section title={texts.why} actions={<More item={item} />}>
-      {item.why ? <Code text={item.why} language={texts.why} /> : <p className="text-muted">–</p>}
+      {item.why ? <ErrorText error={item.why} /> : <p className="text-muted">–</p>}
       {matter === "run" && <FailedTasks runId={item.id} />}
       {matter === "stop" && <StoppedBy id={item.id} />}
       {matter === "starved" && <p className="text-sm text-muted">{texts.starvedBody}</p>}
@@ -130,7 +130,7 @@ function FailedTasks({ runId }: { runId: string }) {
           <EntityLink kind="task" id={task.id} className="font-medium">
             {task.title}
           </EntityLink>
-          <span className="text-xs break-words text-muted">{task.last_error}</span>
+          {task.last_error && <ErrorText isFolded error={task.last_error} />}
         </li>
       ))}
     </ul>

@@ -46,7 +46,9 @@ export function Decide(props: DecideProps) {
           </span>
         </Button>
       ))}
-      {item.objection && <p className="text-sm text-muted">{sentence(item.objection)}</p>}
+      {item.objection && !item.lacks_approvers && (
+        <p className="text-sm text-muted">{sentence(item.objection)}</p>
+      )}
     </div>
   );
 }

@@ -1,9 +1,9 @@
 import { useEffect, useMemo, useRef } from "react";
 import { apiUrl, useQuery } from "@/api";
 import { Page, useCommands, useOpen, useSearch, useSetSearch } from "@/app";
+import { questionCommand } from "@/texts/ui";
 import { texts } from "@/texts/inbox";
 import { Async, Button, EmptyState, idOf, Mark, News, Skeleton, useSteady } from "@/ui";
-import { questionCommand } from "@/ui/format";
 import { useWidth } from "@/ui/use-width";
 import type { InboxItem } from "@/ui/waiting";
 import { inboxQuery, type Waiting } from "./inbox";

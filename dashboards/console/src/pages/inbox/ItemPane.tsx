@@ -9,6 +9,7 @@ import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
 import { isAboutTask, taskIdOf } from "./matters";
+import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
 import type { Answer } from "./send";
 
@@ -65,6 +66,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
       <footer className="relative shrink-0 border-t bg-surface px-4 py-3 sm:px-6">
         <MoreBelow scroller={scroller} onPress={() => scroll(1)} />
         <div className="max-w-3xl">
+          {item.lacks_approvers && open === null && <NoApprovers quorum={item.approval?.quorum ?? 1} />}
           <Decide
             item={item}
             task={task}

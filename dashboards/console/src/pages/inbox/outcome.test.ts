@@ -9,5 +9,5 @@ test("what people approved of their own is marked", () => {
   const approved = (is_own_request: boolean) =>
     outcomeOf({ item, wish: "yes" }, { status: "APPROVED", quorum: 1, is_own_request });
   expect(approved(false)).toBe("Approved");
-  expect(approved(true)).toBe("Approved, as their own request");
+  expect(approved(true)).toBe("Approved (self-approved)");
 });

@@ -1,7 +1,7 @@
 import { useRef, useState } from "react";
-import { refetch, useAction } from "@/api";
+import { refetch } from "@/api";
 import { texts } from "@/texts/inbox";
-import { useConfirm } from "@/ui";
+import { useAction, useConfirm } from "@/ui";
 import { type InboxItem, itemTitle } from "@/ui/waiting";
 import { stopOf } from "./matters";
 import { outcomeOf } from "./outcome";

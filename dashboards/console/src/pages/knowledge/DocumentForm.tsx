@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, changesOf, useForm } from "@/api";
+import { api, changesOf } from "@/api";
 import { texts } from "@/texts/knowledge";
-import { Checkbox, Field, FormDialog, Input, Textarea } from "@/ui";
+import { Checkbox, Field, FormDialog, Input, Textarea, useForm } from "@/ui";
 import { type DocumentText, MOST_BYTES } from "./document";
 
 interface DocumentFormProps {

@@ -1,7 +1,8 @@
 import { FileUp, Trash2 } from "lucide-react";
 import { useEffect } from "react";
-import { refetch, useList } from "@/api";
+import { refetch } from "@/api";
 import { FilterBar, useFilters, value } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/knowledge";
 import { Badge, Button, Code, type Column, Count, DataTable, EmptyState, Time } from "@/ui";
 import { type Document, DocumentMark } from "./document";

@@ -1,12 +1,11 @@
 import { FileUp, FolderUp } from "lucide-react";
 import { type DragEvent, useRef, useState } from "react";
-import { useForm } from "@/api";
 import { texts } from "@/texts/knowledge";
-import { Button, cx, Dialog, Field, FormDialog, Input, Mark } from "@/ui";
+import { Button, cx, Dialog, Field, FormDialog, Input, Mark, useForm } from "@/ui";
 import { type Chosen, choose } from "./files";
 import { type ImportedFile, useImport } from "./use-import";
 
-const nothing: Chosen = { files: [], leftOut: 0, folder: null };
+const nothing: Chosen = { files: [], leftOut: [], folder: null };
 
 /** Files of this computer become documents. */
 export function ImportDialog({ onClose }: { onClose: () => void }) {
@@ -88,7 +87,7 @@ function FilePicker({ chosen, problem, onChoose }: FilePickerProps) {
       <input
         {...hidden}
         ref={files}
-        accept=".md,.markdown,.txt,.text"
+        accept=".md,.mdx,.markdown,.rst,.txt,.text,.csv,.tsv"
         onChange={({ target }) => take(target.files)}
       />
       <input
@@ -120,7 +119,9 @@ function FilePicker({ chosen, problem, onChoose }: FilePickerProps) {
           {more > 0 && <li>{texts.moreFiles(more)}</li>}
         </ul>
       )}
-      {chosen.leftOut > 0 && <p className="text-person">{texts.leftOut(chosen.leftOut)}</p>}
+      {chosen.leftOut.length > 0 && (
+        <p className="wrap-anywhere text-person">{texts.leftOut(chosen.leftOut)}</p>
+      )}
       {problem && (
         <p role="alert" className="text-xs text-failed">
           {problem}

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { choose, titleOf } from "./files";
+import { decode } from "./decode";
+import { choose, documentOf } from "./files";
+
+const titleOf = (path: string, text: string) => documentOf(path, text).title;
 
 function fileAt(path: string): File {
   const file = new File(["text"], path.split("/").at(-1) ?? "");
@@ -11,16 +14,34 @@ test("of a folder, what can be read is taken by its path below it", () => {
   const paths = ["notes/b/two.MD", "notes/a.txt", "notes/picture.png", "notes/.git/no.md"];
   const chosen = choose(paths.map(fileAt));
   expect(chosen.files.map(({ path }) => path)).toEqual(["a.txt", "b/two.MD"]);
-  expect(chosen).toMatchObject({ leftOut: 1, folder: "notes" });
+  expect(chosen).toMatchObject({ leftOut: ["picture.png"], folder: "notes" });
 });
 
 test("single files have no folder", () => {
-  expect(choose([fileAt("a.md")])).toMatchObject({ leftOut: 0, folder: null });
-  expect(choose([])).toEqual({ files: [], leftOut: 0, folder: null });
+  expect(choose([fileAt("a.md")])).toMatchObject({ leftOut: [], folder: null });
+  expect(choose([])).toEqual({ files: [], leftOut: [], folder: null });
 });
 
 test("a document is called by its first title, or by its file", () => {
   expect(titleOf("b/two.md", "intro\n# Two \ntext")).toBe("Two");
   expect(titleOf("b/two.md", "#no title")).toBe("two");
   expect(titleOf("b/two.txt", "#\n")).toBe("two");
+});
+
+test("front matter gives the title and is not part of the text", () => {
+  expect(documentOf("a.md", '---\r\ntitle: "Fees: 2026"\r\n---\r\n# Other')).toEqual({
+    title: "Fees: 2026",
+    content: "# Other",
+  });
+  expect(documentOf("a.md", "---\nA rule above\n---\ntext").content).toContain("A rule above");
+});
+
+test("text is decoded as it was saved, or rejected", () => {
+  for (const bytes of [Buffer.from("\uFEFFGebühr"), Buffer.from("\uFEFFGebühr", "utf16le"), Buffer.from("Gebühr", "latin1")]) {
+    expect(decode(bytes)).toBe("Gebühr");
+  }
+  const cyrillic = Uint8Array.of(0xcf, 0xf0, 0xe8, 0xe2, 0xe5, 0xf2);
+  for (const bytes of [cyrillic, Buffer.from("no mark", "utf16le")]) {
+    expect(() => decode(bytes)).toThrow(/encoding/);
+  }
 });

@@ -1,4 +1,6 @@
+import { isMap, parseDocument } from "yaml";
 import { texts } from "@/texts/knowledge";
+import { decode } from "./decode";
 import { MOST_BYTES } from "./document";
 
 /** A file that people chose, by its path below the folder that they chose. */
@@ -9,13 +11,13 @@ export interface ChosenFile {
 
 export interface Chosen {
   files: ChosenFile[];
-  /** How many were neither Markdown nor text. */
-  leftOut: number;
+  /** The paths of files in other formats. */
+  leftOut: string[];
   /** Of the folder, if it was one. */
   folder: string | null;
 }
 
-const readable = /\.(md|markdown|txt|text)$/i;
+const readable = /\.(md|mdx|markdown|rst|txt|text|csv|tsv)$/i;
 
 /** Those that can be imported, in the order of their paths; hidden ones never. */
 export function choose(given: readonly File[]): Chosen {
@@ -29,23 +31,28 @@ export function choose(given: readonly File[]): Chosen {
     files: files
       .map(({ path, file }) => ({ path, file }))
       .sort((one, other) => (one.path < other.path ? -1 : 1)),
-    leftOut: seen.length - files.length,
+    leftOut: seen.map(({ path }) => path).filter((path) => !readable.test(path)),
     folder: all[0]?.folder || null,
   };
 }
 
-/** What a document is called: its first title, or the name of its file; as `devart knowledge import` does. */
-export function titleOf(path: string, content: string): string {
-  const first = /^# (.+)$/m.exec(content)?.[1]?.trim();
+/** A document's title and text. The title comes from its front matter, its first heading, or its file name. */
+export function documentOf(path: string, text: string): { title: string; content: string } {
+  const [whole = "", yaml = ""] = /^---\r?\n(.*?)\r?\n---(?:\r?\n|$)/s.exec(text) ?? [];
+  const { errors, contents } = parseDocument(yaml, { schema: "failsafe" });
+  const matter = errors.length === 0 && isMap(contents) ? contents : null;
+  const content = matter ? text.slice(whole.length) : text;
+  const given: unknown = matter?.get("title");
+  const heading = /^# (.+)$/m.exec(content)?.[1]?.trim();
   const name = path.split("/").at(-1)?.replace(readable, "");
-  return (first || name || path).slice(0, 500);
+  const title = (typeof given === "string" && given.trim()) || heading || name || path;
+  return { title: title.slice(0, 500), content };
 }
 
 /** The file's text. Throws what is wrong with it. */
 export async function read({ file }: ChosenFile): Promise<string> {
   if (file.size > MOST_BYTES) throw new Error(texts.tooLarge);
-  // Postgres holds no U+0000.
-  const content = (await file.text()).replaceAll("\0", "");
+  const content = decode(new Uint8Array(await file.arrayBuffer()));
   if (content.trim() === "") throw new Error(texts.isEmpty);
   return content;
 }

@@ -1,7 +1,7 @@
 import { useRef, useState } from "react";
 import { api, explain, refetch } from "@/api";
 import { inCollection } from "./document";
-import { type ChosenFile, read, titleOf } from "./files";
+import { type ChosenFile, documentOf, read } from "./files";
 
 export interface ImportedFile extends ChosenFile {
   state: "queued" | "working" | "done" | "failed";
@@ -52,10 +52,8 @@ export function useImport() {
 }
 
 async function add(it: ChosenFile, collection: string): Promise<void> {
-  const content = await read(it);
   const body = {
-    title: titleOf(it.path, content),
-    content,
+    ...documentOf(it.path, await read(it)),
     source: `${collection}/${it.path}`,
     metadata: inCollection(collection),
   };

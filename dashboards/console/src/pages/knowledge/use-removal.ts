@@ -1,6 +1,6 @@
-import { api, useAction } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/knowledge";
-import { useConfirm } from "@/ui";
+import { useAction, useConfirm } from "@/ui";
 import type { Document } from "./document";
 
 /** Deletes documents, after a question. */

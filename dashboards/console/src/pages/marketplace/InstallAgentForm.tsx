@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, apiUrl, type Schemas, useForm } from "@/api";
+import { api, apiUrl, type Schemas } from "@/api";
 import { texts } from "@/texts/marketplace";
-import { Button, Callout, Code, Dialog, Field, FormDialog, Input, Json } from "@/ui";
+import { Button, Callout, Code, Dialog, Field, FormDialog, Input, Json, useForm } from "@/ui";
 import { schemaOf, startingValues, variablesOf } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
 import { pathOf } from "./item";

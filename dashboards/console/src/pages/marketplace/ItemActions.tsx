@@ -1,9 +1,9 @@
 import { ArchiveRestore, ArchiveX, Download, Ellipsis, TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/marketplace";
-import { Button, IconButton, Menu, toast, useConfirm } from "@/ui";
+import { Button, IconButton, Menu, toast, useAction, useConfirm } from "@/ui";
 import { InstallAgentForm } from "./InstallAgentForm";
 import { objectionTo, pathOf } from "./item";
 import { PublishForm } from "./PublishForm";

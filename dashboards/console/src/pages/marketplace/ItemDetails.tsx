@@ -1,6 +1,7 @@
 import { useState } from "react";
 import type { Schemas } from "@/api";
 import { Details, type DetailsProps, PageLink } from "@/app";
+import { devartCommand, safeUrl } from "@/lib/format";
 import { texts } from "@/texts/marketplace";
 import {
   Callout,
@@ -15,7 +16,6 @@ import {
   Table,
   Time,
 } from "@/ui";
-import { devartCommand, safeUrl } from "@/ui/format";
 import { variablesOf } from "@/ui/variables";
 import { WorkflowGraph } from "@/ui/workflow-graph";
 import { formatShare, type Item, StatusBadge, Tags } from "./item";

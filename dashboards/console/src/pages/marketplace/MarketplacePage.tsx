@@ -1,7 +1,7 @@
 import { Upload } from "lucide-react";
 import { useMemo, useState } from "react";
-import { useList } from "@/api";
 import { FilterBar, Page, choice, search, useCommands, useFilters, useOpen, value } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/marketplace";
 import { Badge, Button, type Column, Count, DataTable, EmptyState, Money } from "@/ui";
 import { formatShare, type Item, StatusBadge, Tags } from "./item";

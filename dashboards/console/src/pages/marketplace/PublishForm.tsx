@@ -1,7 +1,17 @@
 import { useState } from "react";
-import { api, type Schemas, useForm } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/marketplace";
-import { Combobox, Field, FormDialog, Input, JsonInput, Select, Textarea, toast } from "@/ui";
+import {
+  Combobox,
+  Field,
+  FormDialog,
+  Input,
+  JsonInput,
+  Select,
+  Textarea,
+  toast,
+  useForm,
+} from "@/ui";
 import { variablesOf } from "@/ui/variables";
 import { loadWorkflows, useWorkflow } from "@/ui/workflow-input";
 import type { Item } from "./item";

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { type Schemas, useCan } from "@/api";
 import { PageLink } from "@/app";
+import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { cx, ForecastTime, Mark, Money } from "@/ui";
 import { agentsHere, problemsOf, tasksOf, verdictOf } from "./state";
@@ -68,7 +69,7 @@ function Cost({ overview, forecast }: AnswersProps) {
   const lastDay = hours.reduce((sum, hour) => sum + hour.spent_usd, 0);
   // The budget that ends first, if one does before its window.
   const [short] = forecast
-    .filter((it) => it.exhausted_at && it.status === "ACTIVE")
+    .filter((it) => isReliable(it) && it.exhausted_at && it.status === "ACTIVE")
     .sort((one, other) => Date.parse(one.exhausted_at ?? "") - Date.parse(other.exhausted_at ?? ""));
   return (
     <Answer question={texts.cost} answer={<Money usd={overview.spent_today_usd} />}>
@@ -85,7 +86,7 @@ function Cost({ overview, forecast }: AnswersProps) {
           {short.service} {texts.runsOut} <ForecastTime at={short.exhausted_at} />
         </span>
       ) : (
-        forecast.length > 0 && <span>{texts.lasts}</span>
+        forecast.some(isReliable) && <span>{texts.lasts}</span>
       )}
     </Answer>
   );

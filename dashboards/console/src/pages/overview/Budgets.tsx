@@ -1,5 +1,6 @@
 import type { Schemas } from "@/api";
 import { EntityLink, PageLink } from "@/app";
+import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { Badge, Card, ForecastTime, MoneyBar, Time } from "@/ui";
 import type { Limit } from "./types";
@@ -25,7 +26,7 @@ export function Budgets({ limits, forecast }: BudgetsProps) {
       {limits.length === 0 && <p className="text-sm text-muted">{texts.noLimits}</p>}
       <ul className="flex flex-col gap-4">
         {limits.slice(0, MOST_LIMITS).map((limit) => {
-          const ends = forecast.find((it) => it.service_id === limit.service_id)?.exhausted_at;
+          const ends = forecast.filter(isReliable).find((it) => it.service_id === limit.service_id)?.exhausted_at;
           return (
             <li key={limit.service_id} className="flex flex-col gap-2">
               <div className="flex min-w-0 items-center gap-2 text-sm">

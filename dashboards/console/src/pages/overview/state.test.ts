@@ -27,18 +27,20 @@ const limit: Limit = {
 const verdict = (overview: Overview) => verdictOf(overview, problemsOf(overview)).text;
 
 test("without problems all is quiet, or runs", () => {
-  expect(verdict(quiet)).toBe("All is quiet");
-  expect(verdict({ ...quiet, queue: [{ status: "TODO", tasks: 1, is_more: false }] })).toBe("Everything runs");
+  expect(verdict(quiet)).toBe("Idle");
+  expect(verdict({ ...quiet, queue: [{ status: "TODO", tasks: 1, is_more: false }] })).toBe("Running normally");
 });
 
 test("what is wrong comes before what may be", () => {
   const overview: Overview = {
     ...quiet,
     limits: [limit, { ...limit, service: "claude", status: "SUSPENDED" }],
+    queue: [{ status: "FAILED", tasks: 2, is_more: false }],
     hours: [{ hour: "", done: 0, failed: 2, spent_usd: 0 }],
   };
   expect(problemsOf(overview).map((problem) => problem.tone)).toEqual(["failed", "person", "person"]);
-  expect(verdict(overview)).toBe("One thing is wrong");
+  expect(verdict(overview)).toBe("3 problems need attention");
+  expect(problemsOf({ ...overview, limits: [], queue: [] })).toEqual([]);
   expect(verdict({ ...overview, stopped: true })).toBe("Everything is stopped");
 });
 

@@ -21,7 +21,9 @@ export function problemsOf(overview: Overview): Problem[] {
   const here = agentsHere(overview);
   const queued = tasksOf(overview, "TODO");
   // The hour that has just begun says little.
-  const failed = hours.slice(-2).reduce((sum, hour) => sum + hour.failed, 0);
+  const failures = hours.slice(-2).reduce((sum, hour) => sum + hour.failed, 0);
+  // A task that was retried or deleted since is not on the board as failed.
+  const failed = Math.min(failures, tasksOf(overview, "FAILED"));
   const waiting = (kind: string) => overview.waiting.find((it) => it.kind === kind)?.items ?? 0;
   const stuck = waiting("stuck");
   const starved = waiting("starved");
@@ -56,10 +58,9 @@ export function problemsOf(overview: Overview): Problem[] {
 
 /** The answer to "is everything all right?". */
 export function verdictOf(overview: Overview, problems: readonly Problem[]): { state: State; text: string } {
-  const wrong = problems.filter((problem) => problem.isWrong);
-  const [worst] = wrong;
+  const worst = problems.find((problem) => problem.isWrong);
   if (overview.stopped) return { state: "failed", text: texts.stopped };
-  if (worst) return { state: worst.tone, text: texts.wrong(wrong.length) };
+  if (worst) return { state: worst.tone, text: texts.wrong(problems.length) };
   if (problems.length > 0) return { state: "person", text: texts.watch(problems.length) };
   const isWorking = tasksOf(overview, "IN_PROGRESS") + tasksOf(overview, "TODO") > 0;
   return { state: "done", text: isWorking ? texts.fine : texts.idle };

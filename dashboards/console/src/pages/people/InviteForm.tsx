@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, type Schemas, useForm } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/people";
-import { Field, FormDialog, Input, Select, toast } from "@/ui";
+import { Field, FormDialog, Input, Select, toast, useForm } from "@/ui";
 import { roleOptions } from "./roles";
 import { Unmailed } from "./Unmailed";
 

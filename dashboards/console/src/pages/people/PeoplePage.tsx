@@ -1,7 +1,8 @@
 import { UserPlus } from "lucide-react";
 import { useState } from "react";
-import { type RowOf, useCan, useList } from "@/api";
+import { useCan } from "@/api";
 import { Page, useCommands } from "@/app";
+import { type RowOf, useList } from "@/live";
 import { texts } from "@/texts/people";
 import { Badge, Button, type Column, DataTable, EmptyState, Mark, Time } from "@/ui";
 import { InviteForm } from "./InviteForm";

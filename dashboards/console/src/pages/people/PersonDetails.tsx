@@ -1,6 +1,7 @@
 import { Trash2 } from "lucide-react";
-import { apiQuery, type RowOf, useCan, useMe, useQuery } from "@/api";
+import { apiQuery, useCan, useMe, useQuery } from "@/api";
 import { Details, type DetailsProps, PageLink, Section, useCommands } from "@/app";
+import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
 import { Badge, Button, Callout, KeyValues, Select, ShortId, Time } from "@/ui";
 import { roleOptions } from "./roles";

@@ -1,8 +1,8 @@
 import { useState } from "react";
-import { api, type Schemas, useAction, useMe } from "@/api";
+import { api, type Schemas, useMe } from "@/api";
 import { useCommands } from "@/app";
 import { texts } from "@/texts/people";
-import { Button, Card, Mark } from "@/ui";
+import { Button, Card, Mark, useAction } from "@/ui";
 import { TelegramDialog } from "./TelegramDialog";
 
 /** Oneself, and whom Telegram's bot takes one for. */

@@ -1,8 +1,10 @@
 import { useState } from "react";
-import { api, isAtLeast, type RowOf, type Schemas, useAction } from "@/api";
+import { api, isAtLeast, type Schemas } from "@/api";
 import { useOpen } from "@/app";
+import { withBase } from "@/lib/base-path";
+import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
-import { useConfirm } from "@/ui";
+import { useAction, useConfirm } from "@/ui";
 import { GivenKeys, type GivenKey } from "./GivenKeys";
 import { Unmailed } from "./Unmailed";
 
@@ -19,7 +21,7 @@ export function usePersonActions({ id, email, role, invited_until }: Person) {
   const [isUnmailed, setUnmailed] = useState(false);
   const [isRemoved, setRemoved] = useState(false);
   // There is nothing more to show.
-  const leave = () => (current ? close() : location.assign("/people"));
+  const leave = () => (current ? close() : location.assign(withBase("/people")));
 
   const set = useAction({
     run: (next: Role | null, key) =>

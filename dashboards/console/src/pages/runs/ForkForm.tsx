@@ -1,7 +1,7 @@
-import { api, apiQuery, changesOf, removedFrom, type Schemas, useForm, useQuery } from "@/api";
+import { api, apiQuery, changesOf, removedFrom, type Schemas, useQuery } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/runs";
-import { Callout, Field, FormDialog, Select } from "@/ui";
+import { Callout, Field, FormDialog, Select, useForm } from "@/ui";
 import { schemaOf, variablesOf } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
 import { forkable, likelyFork } from "./steps";

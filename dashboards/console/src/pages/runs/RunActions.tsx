@@ -1,9 +1,9 @@
 import { Ban, GitFork, Pause, Play, RotateCcw } from "lucide-react";
 import { useState } from "react";
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { useCommands } from "@/app";
 import { texts } from "@/texts/runs";
-import { Button, useConfirm } from "@/ui";
+import { Button, useAction, useConfirm } from "@/ui";
 import { ForkForm } from "./ForkForm";
 
 const touches = ["workflow-runs", "tasks", "inbox", "overview"];

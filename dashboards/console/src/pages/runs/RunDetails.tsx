@@ -1,6 +1,6 @@
-import { apiQuery, refetch, type Schemas, useQuery, wholeList } from "@/api";
+import { apiQuery, refetch, type Schemas, useQuery } from "@/api";
 import { Account, Details, type DetailsProps, EntityLink, PageLink, useOpen } from "@/app";
-import { useLive } from "@/live";
+import { useLive, wholeList } from "@/live";
 import { texts } from "@/texts/runs";
 import {
   Callout,

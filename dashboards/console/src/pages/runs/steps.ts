@@ -1,5 +1,5 @@
 import type { Schemas } from "@/api";
-import { formatDuration, formatMoney } from "@/ui/format";
+import { formatDuration, formatMoney } from "@/lib/format";
 import { type State, taskMark, taskWord } from "@/ui/mark";
 import { waitWord } from "@/ui/waits";
 

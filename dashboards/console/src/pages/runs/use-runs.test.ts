@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { fixedList, type Schemas } from "@/api";
+import type { Schemas } from "@/api";
+import { fixedList } from "@/live";
 import { withLatest } from "./use-runs";
 
 function run(id: string, status: Schemas["RunStatus"]): Schemas["Run"] {

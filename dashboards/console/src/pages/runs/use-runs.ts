@@ -1,5 +1,6 @@
 import { useMemo } from "react";
-import { apiQuery, type List, type Schemas, useList, useQuery } from "@/api";
+import { apiQuery, type Schemas, useQuery } from "@/api";
+import { type List, useList } from "@/live";
 
 type Run = Schemas["Run"];
 

@@ -1,6 +1,6 @@
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/sandboxes";
-import { Field, FormDialog, Select } from "@/ui";
+import { Field, FormDialog, Select, useForm } from "@/ui";
 
 export function ExtendSandboxDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const form = useForm({

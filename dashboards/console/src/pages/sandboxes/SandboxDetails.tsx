@@ -1,9 +1,19 @@
 import { CircleStop, Clock } from "lucide-react";
 import { useState } from "react";
-import { api, apiQuery, type Schemas, useAction, useCan, useQuery } from "@/api";
+import { api, apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, useCommands } from "@/app";
 import { texts } from "@/texts/sandboxes";
-import { Button, Callout, KeyValues, Mark, Money, ShortId, Time, useConfirm } from "@/ui";
+import {
+  Button,
+  Callout,
+  KeyValues,
+  Mark,
+  Money,
+  ShortId,
+  Time,
+  useAction,
+  useConfirm,
+} from "@/ui";
 import { sandboxMark, sandboxWord } from "@/ui/sandbox-mark";
 import { ExtendSandboxDialog } from "./ExtendSandboxDialog";
 import { sentences } from "./reasons";

@@ -1,6 +1,6 @@
 import { Plus } from "lucide-react";
 import { useState } from "react";
-import { apiQuery, type Schemas, useList, useQuery } from "@/api";
+import { apiQuery, type Schemas, useQuery } from "@/api";
 import {
   choice,
   entity,
@@ -12,6 +12,7 @@ import {
   useFilters,
   value,
 } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/sandboxes";
 import { Button, type Column, DataTable, EmptyState, Mark, Money, Time } from "@/ui";
 import { findAgents } from "@/ui/find-agents";

@@ -1,7 +1,8 @@
 import { Pause, Pencil, Play, Trash2 } from "lucide-react";
 import { useMemo, useState } from "react";
-import { api, apiQuery, type Schemas, useAction, useQuery } from "@/api";
+import { api, apiQuery, type Schemas, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, useCommands, useOpen } from "@/app";
+import { formatDuration } from "@/lib/format";
 import { cronInWords } from "@/texts/cron";
 import { texts } from "@/texts/schedules";
 import {
@@ -17,9 +18,9 @@ import {
   Skeleton,
   Table,
   Time,
+  useAction,
   useConfirm,
 } from "@/ui";
-import { formatDuration } from "@/ui/format";
 import { variablesOf } from "@/ui/variables";
 import { type Schedule, useNextStarts, useSchedule } from "./schedule";
 import { ScheduleForm } from "./ScheduleForm";

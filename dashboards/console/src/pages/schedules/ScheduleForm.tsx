@@ -1,8 +1,8 @@
 import { useState } from "react";
-import { api, apiQuery, changesOf, type Schemas, useForm, useQuery } from "@/api";
+import { api, apiQuery, changesOf, type Schemas, useQuery } from "@/api";
 import { cronInWords } from "@/texts/cron";
 import { texts } from "@/texts/schedules";
-import { Combobox, Field, FormDialog, Input, Select } from "@/ui";
+import { Combobox, Field, FormDialog, Input, Select, useForm } from "@/ui";
 import { NumberInput } from "@/ui/input";
 import type { JsonSchema } from "@/ui/schema-fields";
 import { schemaOf, startingValues, type Variables, variablesOf } from "@/ui/variables";

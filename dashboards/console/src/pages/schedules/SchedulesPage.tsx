@@ -1,7 +1,8 @@
 import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { apiQuery, useList, useQuery } from "@/api";
+import { apiQuery, useQuery } from "@/api";
 import { Page, useCommands, useOpen } from "@/app";
+import { useList } from "@/live";
 import { cronInWords } from "@/texts/cron";
 import { texts } from "@/texts/schedules";
 import { Button, type Column, DataTable, EmptyState, Mark, Time } from "@/ui";

@@ -1,7 +1,18 @@
 import { useState } from "react";
-import { api, changesOf, type Schemas, useForm } from "@/api";
+import { api, changesOf, type Schemas } from "@/api";
 import { texts } from "@/texts/services";
-import { Combobox, Field, FormDialog, Input, MoneyInput, type Option, Select, Switch } from "@/ui";
+import {
+  Combobox,
+  Field,
+  FormDialog,
+  Input,
+  MoneyInput,
+  type Option,
+  Select,
+  Switch,
+  useForm,
+} from "@/ui";
+import { findRuns, findTasks } from "@/ui/find-tasks";
 import { parsePercentages } from "./percentages";
 import { periods, timeZones } from "./ServiceForm";
 import { Whose } from "./Whose";
@@ -137,20 +148,10 @@ async function find(scope: Scope, words: string): Promise<Option[]> {
       const { items } = await api.get("/api/agents", { query: { limit: 200 } });
       return items.filter(({ name }) => has(name)).map(({ id, name }) => ({ value: id, label: name }));
     }
-    case "task": {
-      const { items } = await api.get("/api/tasks", { query: { q: words.trim(), limit: 50 } });
-      return items.map(({ id, title }) => ({ value: id, label: title }));
-    }
-    case "run": {
-      const { items } = await api.get("/api/workflow-runs", { query: { limit: 200 } });
-      return items
-        .filter(({ workflow }) => has(workflow))
-        .map(({ id, workflow, version }) => ({
-          value: id,
-          label: `${workflow} v${version}`,
-          detail: id.slice(-8),
-        }));
-    }
+    case "task":
+      return findTasks(words);
+    case "run":
+      return findRuns(words);
     case "user": {
       const { items } = await api.get("/api/users", { query: { limit: 200 } });
       return items

@@ -1,7 +1,8 @@
 import { Pencil, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, apiUrl, type Schemas, useAction, useList, useMe } from "@/api";
+import { api, apiUrl, type Schemas, useMe } from "@/api";
 import { choice, FilterBar, useFilters } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/services";
 import {
   Badge,
@@ -11,8 +12,9 @@ import {
   EmptyState,
   formatMoney,
   IconButton,
-  MoneyBar,
   Money,
+  MoneyBar,
+  useAction,
   useConfirm,
 } from "@/ui";
 import { BudgetForm } from "./BudgetForm";

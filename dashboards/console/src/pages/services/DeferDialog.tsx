@@ -1,6 +1,6 @@
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/services";
-import { Field, FormDialog, Input, Select } from "@/ui";
+import { Field, FormDialog, Input, Select, useForm } from "@/ui";
 import type { ServiceStatus } from "./types";
 
 export function DeferDialog({ service, onClose }: { service: ServiceStatus; onClose: () => void }) {

@@ -1,7 +1,16 @@
 import { useState } from "react";
-import { api, changesOf, type Schemas, useForm } from "@/api";
+import { api, changesOf, type Schemas } from "@/api";
 import { texts } from "@/texts/services";
-import { Checkbox, Combobox, Field, FormDialog, MoneyInput, NumberInput, Select } from "@/ui";
+import {
+  Checkbox,
+  Combobox,
+  Field,
+  FormDialog,
+  MoneyInput,
+  NumberInput,
+  Select,
+  useForm,
+} from "@/ui";
 import { hasThreshold, priceOf, unitPrice, usualPer } from "./prices";
 
 const units = [

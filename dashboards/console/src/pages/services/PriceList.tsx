@@ -1,6 +1,6 @@
 import { Ellipsis } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { api, apiQuery, type Schemas, useAction, useQuery } from "@/api";
+import { api, apiQuery, type Schemas, useQuery } from "@/api";
 import { texts } from "@/texts/services";
 import {
   Async,
@@ -12,6 +12,7 @@ import {
   Menu,
   Table,
   Time,
+  useAction,
   useConfirm,
 } from "@/ui";
 import { PriceDialog } from "./PriceDialog";

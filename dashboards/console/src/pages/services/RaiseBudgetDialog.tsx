@@ -1,6 +1,6 @@
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/services";
-import { Field, FormDialog, formatMoney, MoneyBar, MoneyInput } from "@/ui";
+import { Field, formatMoney, FormDialog, MoneyBar, MoneyInput, useForm } from "@/ui";
 import type { ServiceStatus } from "./types";
 
 interface RaiseBudgetDialogProps {

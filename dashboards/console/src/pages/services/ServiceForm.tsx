@@ -1,7 +1,17 @@
 import { useState } from "react";
-import { api, changesOf, useForm } from "@/api";
+import { api, changesOf } from "@/api";
 import { texts } from "@/texts/services";
-import { Combobox, Field, FormDialog, Input, MoneyInput, Select, Switch, Textarea } from "@/ui";
+import {
+  Combobox,
+  Field,
+  FormDialog,
+  Input,
+  MoneyInput,
+  Select,
+  Switch,
+  Textarea,
+  useForm,
+} from "@/ui";
 import { parsePercentages } from "./percentages";
 import { useServiceNames } from "./queries";
 import type { ServiceStatus } from "./types";

@@ -1,5 +1,6 @@
 import { useEffect, useRef } from "react";
-import { apiUrl, useList } from "@/api";
+import { apiUrl } from "@/api";
+import { useList } from "@/live";
 import { texts } from "@/texts/services";
 import { Button, EmptyState, ErrorState, Skeleton } from "@/ui";
 import { byNeed, inOrder } from "./order";

@@ -1,8 +1,8 @@
 import { CircleOff, Clock, Pause, Pencil, Play, Power, Tag, TrendingUp } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { api, useAction } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/services";
-import { type MenuItem, useConfirm } from "@/ui";
+import { type MenuItem, useAction, useConfirm } from "@/ui";
 import { DeferDialog } from "./DeferDialog";
 import { isPutOff } from "./marks";
 import { PriceDialog } from "./PriceDialog";

@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, isAtLeast, type Schemas, useForm, useMe } from "@/api";
+import { api, isAtLeast, type Schemas, useMe } from "@/api";
 import { texts } from "@/texts/settings";
-import { Checkbox, Field, FormDialog, Input, Select } from "@/ui";
+import { Checkbox, Field, FormDialog, Input, Select, useForm } from "@/ui";
 import { AccountKeyDialog } from "./AccountKeyDialog";
 
 type Role = Schemas["AppRole"];

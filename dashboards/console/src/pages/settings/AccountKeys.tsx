@@ -1,6 +1,6 @@
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/settings";
-import { Button, type Column, Table, Time, useConfirm } from "@/ui";
+import { Button, type Column, Table, Time, useAction, useConfirm } from "@/ui";
 
 type Account = Schemas["ServiceAccount"];
 type AccountKey = Schemas["AccountKey"];

@@ -1,6 +1,7 @@
 import { Ellipsis, Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, isAtLeast, type Schemas, useAction, useList, useMe } from "@/api";
+import { api, isAtLeast, type Schemas, useMe } from "@/api";
+import { useList } from "@/live";
 import { texts } from "@/texts/settings";
 import {
   Badge,
@@ -12,6 +13,7 @@ import {
   Menu,
   News,
   Skeleton,
+  useAction,
   useConfirm,
 } from "@/ui";
 import { AccountKeyDialog, type IssuedKey } from "./AccountKeyDialog";

@@ -1,7 +1,17 @@
-import { api, type Schemas, useForm } from "@/api";
+import { api, type Schemas } from "@/api";
 import { useNames } from "@/app";
 import { texts } from "@/texts/settings";
-import { Combobox, Field, FormDialog, Input, MoneyInput, NumberInput, Select, Textarea } from "@/ui";
+import {
+  Combobox,
+  Field,
+  FormDialog,
+  Input,
+  MoneyInput,
+  NumberInput,
+  Select,
+  Textarea,
+  useForm,
+} from "@/ui";
 
 const { grants: words } = texts;
 

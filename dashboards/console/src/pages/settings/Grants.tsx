@@ -1,7 +1,8 @@
 import { Plus } from "lucide-react";
 import { useState } from "react";
-import { api, useAction, useList } from "@/api";
+import { api } from "@/api";
 import { EntityLink, PageLink, useCommands } from "@/app";
+import { useList } from "@/live";
 import { texts } from "@/texts/settings";
 import {
   Button,
@@ -14,6 +15,7 @@ import {
   Skeleton,
   Table,
   Time,
+  useAction,
   useConfirm,
   useNow,
 } from "@/ui";

@@ -1,8 +1,8 @@
 import { useMemo } from "react";
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { useNames } from "@/app";
 import { texts } from "@/texts/settings";
-import { Checkbox, Combobox, Field, FormDialog, Input, Select } from "@/ui";
+import { Checkbox, Combobox, Field, FormDialog, Input, Select, useForm } from "@/ui";
 import { loadWorkflows } from "@/ui/workflow-input";
 import { bodyOf, gapsOf, type Rule, valuesOf } from "./rule";
 

@@ -1,7 +1,9 @@
 import { Ellipsis, Pencil, Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, apiUrl, useAction, useList } from "@/api";
+import { api, apiUrl } from "@/api";
 import { useCommands } from "@/app";
+import { githubCommand } from "@/lib/format";
+import { useList } from "@/live";
 import { texts } from "@/texts/settings";
 import {
   Badge,
@@ -15,8 +17,8 @@ import {
   News,
   Skeleton,
   Table,
+  useAction,
 } from "@/ui";
-import { githubCommand } from "@/ui/format";
 import { inOrder, type Rule } from "./rule";
 import { RuleForm } from "./RuleForm";
 

@@ -1,6 +1,6 @@
-import { api, isSameJson, type Schemas, useAction, useForm } from "@/api";
+import { api, isSameJson, type Schemas } from "@/api";
 import { texts } from "@/texts/settings";
-import { Button, FormDialog, type JsonSchema, SchemaFields } from "@/ui";
+import { Button, FormDialog, type JsonSchema, SchemaFields, useAction, useForm } from "@/ui";
 import { allowedWords, valueWords } from "./value";
 
 interface SettingFormProps {

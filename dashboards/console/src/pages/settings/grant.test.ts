@@ -11,14 +11,14 @@ const grant = {
 };
 
 test.each([
-  ["Counts", {}],
-  ["Waits for approval", { granted_at: null }],
+  ["Active", {}],
+  ["Awaiting approval", { granted_at: null }],
   ["Used up", { uses: 2 }],
-  ["Over", { expires_at: "2026-12-24T11:00:00Z" }],
-  ["Over", { granted_at: null, expires_at: "2026-12-24T11:00:00Z" }],
-  ["Ended", { ended_at: "2026-12-24T11:00:00Z" }],
+  ["Expired", { expires_at: "2026-12-24T11:00:00Z" }],
+  ["Expired", { granted_at: null, expires_at: "2026-12-24T11:00:00Z" }],
+  ["Revoked", { ended_at: "2026-12-24T11:00:00Z" }],
 ])("a standing approval: %s", (word, changes) => {
   const found = standing({ ...grant, ...changes }, now);
   expect(found.word).toBe(word);
-  expect(found.isOpen).toBe(["Counts", "Waits for approval"].includes(word));
+  expect(found.isOpen).toBe(["Active", "Awaiting approval"].includes(word));
 });

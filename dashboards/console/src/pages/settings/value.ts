@@ -1,7 +1,7 @@
 import { writeJson } from "@/api";
+import { formatCount, formatDuration, formatMoney } from "@/lib/format";
 import { texts } from "@/texts/settings";
 import type { JsonSchema } from "@/ui";
-import { formatCount, formatDuration, formatMoney } from "@/ui/format";
 
 /** A setting's value as people say it: `3 d`, `$5.00`, `Yes`. */
 export function valueWords(value: unknown, unit: string | null | undefined): string {

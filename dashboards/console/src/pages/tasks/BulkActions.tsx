@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
-import { api, type Schemas, useAction } from "@/api";
+import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/tasks";
-import { Button, Money, toast, useConfirm } from "@/ui";
+import { Button, Money, toast, useAction, useConfirm } from "@/ui";
 import { obstacles, type Task } from "./task";
 
 type Act = "cancel" | "retry" | "delete";

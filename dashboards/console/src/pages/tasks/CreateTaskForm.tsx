@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/tasks";
-import { Checkbox, FormDialog } from "@/ui";
+import { Checkbox, FormDialog, useForm } from "@/ui";
 import { emptyTask, newTask } from "./fields";
 import { TaskFields } from "./TaskFields";
 import { useTaskActions } from "./use-task-actions";

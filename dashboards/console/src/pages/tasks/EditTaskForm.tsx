@@ -1,7 +1,7 @@
 import { useState } from "react";
-import { api, useForm } from "@/api";
+import { api } from "@/api";
 import { texts } from "@/texts/tasks";
-import { FormDialog } from "@/ui";
+import { FormDialog, useForm } from "@/ui";
 import { changesOf, valuesOf } from "./fields";
 import type { Task } from "./task";
 import { TaskFields } from "./TaskFields";

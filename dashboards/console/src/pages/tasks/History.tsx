@@ -1,6 +1,5 @@
-import { useList } from "@/api";
 import { Actor } from "@/app";
-import { useLive } from "@/live";
+import { useList, useLive } from "@/live";
 import { texts } from "@/texts/tasks";
 import { Button, ErrorState, Json, Mark, Parts, Skeleton, taskMark, taskWord, Time } from "@/ui";
 

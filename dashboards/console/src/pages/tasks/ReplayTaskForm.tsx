@@ -1,6 +1,6 @@
-import { api, changesOf, useForm } from "@/api";
+import { api, changesOf } from "@/api";
 import { texts } from "@/texts/tasks";
-import { Field, FormDialog, JsonInput } from "@/ui";
+import { Field, FormDialog, JsonInput, useForm } from "@/ui";
 import type { Task } from "./task";
 import { useTaskActions } from "./use-task-actions";
 

@@ -1,6 +1,6 @@
 import { useQueries, useQuery } from "@tanstack/react-query";
 import { type ReactNode, useMemo } from "react";
-import { apiQuery, type Schemas } from "@/api";
+import { apiQuery } from "@/api";
 import { EntityLink, useKeys, useOpen, useSetSearch } from "@/app";
 import { texts } from "@/texts/tasks";
 import {
@@ -17,7 +17,7 @@ import {
   Time,
   useSteady,
 } from "@/ui";
-import { type BoardColumn, boardColumns, byColumn, statuses, type Task } from "./task";
+import { type BoardColumn, boardColumns, byColumn, statuses, type Task, type TaskQuery } from "./task";
 import { PriorityBadge, TaskMarks, Wait } from "./TaskMarks";
 
 /** So many cards of each status, the newest; the table has all. */
@@ -25,14 +25,7 @@ const CARDS = 40;
 
 interface TaskBoardProps {
   /** Of the filters, all but the status. */
-  query: {
-    priority?: Schemas["TaskPriority"];
-    agent_id?: string;
-    workflow_run_id?: string;
-    flagged?: boolean;
-    trust?: Schemas["Trust"];
-    q?: string;
-  };
+  query: Omit<TaskQuery, "status">;
   /** When there is no task; null: its columns say so. */
   empty: ReactNode;
 }
@@ -44,7 +37,8 @@ export function TaskBoard({ query, empty }: TaskBoardProps) {
       apiQuery("/api/tasks", { query: { ...query, status, limit: CARDS } }),
     ),
   });
-  const { q: _, ...countable } = query;
+  const { q, since, until: _until, event: _event, ...countable } = query;
+  const isCounted = !q && !since;
   const counts = useQuery(apiQuery("/api/tasks/counts", { query: countable }));
   const loaded = lists.map((list) => list.data?.items);
   // A card is where its task says, not in the list that it came with.
@@ -66,7 +60,8 @@ export function TaskBoard({ query, empty }: TaskBoardProps) {
       className="scroll-slim flex min-h-0 grow snap-x scroll-px-edge gap-2 overflow-x-auto px-edge pb-3"
     >
       {boardColumns.map((column, at) => {
-        const counted = counts.data?.items.filter((it) => column.statuses.includes(it.status));
+        if (column.isRare && !columns[at]?.length) return null;
+        const counted = (isCounted ? counts.data : undefined)?.items.filter((it) => column.statuses.includes(it.status));
         return (
           <Column
             // With other filters these are other cards.
@@ -75,7 +70,7 @@ export function TaskBoard({ query, empty }: TaskBoardProps) {
             tasks={columns[at] ?? []}
             isLoading={isLoading}
             openId={current?.id}
-            total={query.q ? undefined : counted?.reduce((sum, it) => sum + it.tasks, 0)}
+            total={counted?.reduce((sum, it) => sum + it.tasks, 0)}
             isMore={counted?.some((it) => it.is_more)}
             hasMore={column.statuses.some(
               (status) => lists[statuses.indexOf(status)]?.data?.next_cursor,
@@ -110,7 +105,7 @@ function Column({ column, tasks, isLoading, openId, total, isMore, hasMore }: Co
     <section
       ref={watch}
       aria-label={column.title}
-      className="flex min-w-44 grow basis-0 snap-start flex-col max-sm:min-w-[82vw]"
+      className="flex min-w-40 grow basis-0 snap-start flex-col max-sm:min-w-[82vw]"
     >
       <header className="flex h-9 shrink-0 items-center gap-2 text-sm font-medium">
         <Mark state={column.state} label={column.title} />

@@ -4,6 +4,7 @@ import { texts } from "@/texts/tasks";
 import { Badge, Callout, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { Costs } from "./Costs";
 import { Data } from "./Data";
+import { Errors } from "./Errors";
 import { History } from "./History";
 import { Messages } from "./Messages";
 import { PullRequest } from "./PullRequest";
@@ -36,6 +37,7 @@ export default function TaskDetails({ id }: DetailsProps) {
       {(found) => (
         <>
           <WhyNotDone task={found} />
+          <Errors task={found} />
           {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
           {found.description && (
             <p className="max-w-prose text-base break-words whitespace-pre-wrap">

@@ -1,11 +1,11 @@
 import { type ReactNode, useMemo, useState } from "react";
-import type { Form } from "@/api";
 import { useNames } from "@/app";
 import { texts } from "@/texts/tasks";
 import {
   Button,
   Combobox,
   Field,
+  type Form,
   Input,
   JsonInput,
   MoneyInput,
@@ -27,6 +27,7 @@ interface TaskFieldsProps {
 export function TaskFields({ form, isWhole = false, children }: TaskFieldsProps) {
   const [isOpen, setOpen] = useState(isWhole);
   const { fields } = texts;
+  const capabilities = useOptions("capability");
   return (
     <>
       <Field form={form} name="title" label={fields.title}>
@@ -41,6 +42,15 @@ export function TaskFields({ form, isWhole = false, children }: TaskFieldsProps)
         </Field>
         <ServiceField form={form} />
       </div>
+      <Field
+        form={form}
+        name="required_capabilities"
+        label={fields.capabilities}
+        hint={fields.capabilitiesHint}
+        optional
+      >
+        {(bind) => <Combobox {...bind} many free options={capabilities} placeholder="" />}
+      </Field>
       <Field form={form} name="payload" label={fields.payload} hint={fields.payloadHint}>
         {(bind) => <JsonInput rows={4} {...bind} />}
       </Field>
@@ -81,32 +91,20 @@ function ServiceField({ form }: { form: Form<TaskValues> }) {
 
 function Settings({ form }: { form: Form<TaskValues> }) {
   const { fields } = texts;
-  const capabilities = useOptions("capability");
   return (
-    <>
-      <Field
-        form={form}
-        name="required_capabilities"
-        label={fields.capabilities}
-        hint={fields.capabilitiesHint}
-        optional
-      >
-        {(bind) => <Combobox {...bind} many free options={capabilities} placeholder="" />}
+    <div className="grid gap-4 sm:grid-cols-2">
+      <Field form={form} name="run_at" label={fields.runAt} optional>
+        {(bind) => <Input type="datetime-local" {...bind} />}
       </Field>
-      <div className="grid gap-4 sm:grid-cols-2">
-        <Field form={form} name="run_at" label={fields.runAt} optional>
-          {(bind) => <Input type="datetime-local" {...bind} />}
-        </Field>
-        <Field form={form} name="estimated_cost_usd" label={fields.estimate} optional>
-          {(bind) => <MoneyInput {...bind} />}
-        </Field>
-        <Field form={form} name="max_retries" label={fields.retries}>
-          {(bind) => <NumberInput min={0} max={100} {...bind} />}
-        </Field>
-        <Field form={form} name="timeout_seconds" label={fields.timeout} optional>
-          {(bind) => <NumberInput min={1} after={fields.seconds} {...bind} />}
-        </Field>
-      </div>
-    </>
+      <Field form={form} name="estimated_cost_usd" label={fields.estimate} optional>
+        {(bind) => <MoneyInput {...bind} />}
+      </Field>
+      <Field form={form} name="max_retries" label={fields.retries}>
+        {(bind) => <NumberInput min={0} max={100} {...bind} />}
+      </Field>
+      <Field form={form} name="timeout_seconds" label={fields.timeout} optional>
+        {(bind) => <NumberInput min={1} after={fields.seconds} {...bind} />}
+      </Field>
+    </div>
   );
 }

@@ -1,34 +1,42 @@
 import { Columns3, Plus, Rows3 } from "lucide-react";
 import { useState } from "react";
-import { apiUrl, useList } from "@/api";
+import { apiUrl } from "@/api";
 import {
   choice,
   entity,
   FilterBar,
   flag,
   Page,
+  period,
   search,
   useCommands,
   useFilters,
   useSearch,
   useSetSearch,
-  value,
 } from "@/app";
+import { parseRange } from "@/lib/periods";
+import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
 import { Button, DataTable, EmptyState, IconButton } from "@/ui";
 import { findAgents } from "@/ui/find-agents";
+import { findRuns } from "@/ui/find-tasks";
 import { BulkActions } from "./BulkActions";
 import { columns } from "./columns";
 import { CreateTaskForm } from "./CreateTaskForm";
-import { priorities, statusOptions, type Task } from "./task";
+import { priorities, statusOptions, type Task, type TaskQuery } from "./task";
 import { TaskBoard } from "./TaskBoard";
 
 const fields = {
   q: search(texts.search),
+  period: period(texts.period),
+  event: choice(texts.event, [
+    { value: "finished", label: texts.events.finished },
+    { value: "charged", label: texts.events.charged },
+  ]),
   status: choice(texts.status, statusOptions),
   priority: choice(texts.priority, priorities),
   agent_id: entity(texts.agent, "agent", findAgents),
-  workflow_run_id: value(texts.run),
+  workflow_run_id: entity(texts.run, "run", findRuns),
   flagged: flag(texts.flagged),
   trust: choice(texts.outside, [
     { value: "external", label: texts.trusts.external },
@@ -50,7 +58,10 @@ export default function TasksPage() {
     { title: texts.board, keys: "b", run: () => show("board") },
     { title: texts.table, keys: "t", run: () => show("table") },
   ]);
-  const { status: _, ...query } = filters.values;
+  const { period: range, event, ...others } = filters.values;
+  const bounds = parseRange(range ?? "", Date.now());
+  const query = { ...others, ...(bounds && { ...bounds, event }) };
+  const { status: _, ...boardQuery } = query;
   return (
     <Page
       title={texts.title}
@@ -87,16 +98,16 @@ export default function TasksPage() {
         </div>
       </FilterBar>
       {isTable ? (
-        <TaskTable query={filters.values} />
+        <TaskTable query={query} />
       ) : (
-        <TaskBoard query={query} empty={filters.isOn ? null : <NoTasks />} />
+        <TaskBoard query={boardQuery} empty={filters.isOn ? null : <NoTasks />} />
       )}
       {isCreating && <CreateTaskForm onClose={() => setCreating(false)} />}
     </Page>
   );
 }
 
-function TaskTable({ query }: { query: ReturnType<typeof useFilters<typeof fields>>["values"] }) {
+function TaskTable({ query }: { query: TaskQuery }) {
   const tasks = useList("/api/tasks", { query });
   return (
     <DataTable<Task>

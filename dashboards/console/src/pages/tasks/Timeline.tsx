@@ -1,7 +1,7 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Async, Code, KeyValues, Money, Waterfall } from "@/ui";
+import { Async, ErrorText, KeyValues, Money, Waterfall } from "@/ui";
 import { spansOf } from "./spans";
 
 /** Attempts, steps, waits and children on one time axis, with what each cost. */
@@ -43,7 +43,7 @@ function StepDetail({ step }: { step: Schemas["Timeline"]["steps"][number] }) {
           step.held_usd !== null && [texts.setAside, <Money key="" usd={step.held_usd} />],
         ]}
       />
-      {step.error && <Code text={step.error} language={texts.error} />}
+      {step.error && <ErrorText error={step.error} />}
     </div>
   );
 }

@@ -13,11 +13,14 @@ export function WhyNotDone({ task }: { task: Task }) {
   });
   if (isOver) return null;
   if (why.data === undefined) return why.isError ? null : <Skeleton height={88} />;
-  const { since, until, starved_since: starved, movers, approval_id: approval } = why.data;
+  const { since, until, starved_since: starved, approval_id: approval } = why.data;
+  // The line above already says when.
+  const movers = why.data.movers.filter(({ kind }) => kind !== "time");
   return (
     <section aria-label={texts.why} className="flex flex-col gap-2 rounded border bg-surface p-3 text-sm">
       <Mark state={taskMark(task.status)} label={<h2 className="font-medium">{texts.why}</h2>} />
-      <p className="break-words">{why.data.why}</p>
+      {/* A traceback in it is shown with its attempt. */}
+      <p className="break-words">{why.data.why.split("\n")[0]}</p>
       <p className="flex flex-wrap gap-x-3 text-xs text-muted">
         {since && (
           <Tooltip text={formatExactTime(since)}>
@@ -28,7 +31,8 @@ export function WhyNotDone({ task }: { task: Task }) {
         )}
         {until && (
           <span>
-            {texts.until} <Time at={until} />
+            {task.status === "SCHEDULED" ? (task.retry_count > 0 ? texts.nextRetry : texts.starts) : texts.until}{" "}
+            <Time at={until} />
           </span>
         )}
         {starved && (

@@ -1,5 +1,5 @@
 import { ListTodo } from "lucide-react";
-import { definePage } from "@/app/registry";
+import { definePage } from "@/routing/registry";
 import { texts } from "@/texts/pages";
 
 export const tasks = definePage({

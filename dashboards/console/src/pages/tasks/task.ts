@@ -6,6 +6,20 @@ export type Task = Schemas["Task"];
 export type Status = Schemas["TaskStatus"];
 export type Priority = Schemas["TaskPriority"];
 
+/** The filters of the task list. */
+export interface TaskQuery {
+  q?: string;
+  status?: Status;
+  priority?: Priority;
+  agent_id?: string;
+  workflow_run_id?: string;
+  flagged?: boolean;
+  trust?: Schemas["Trust"];
+  since?: string;
+  until?: string;
+  event?: string;
+}
+
 export const statuses: readonly Status[] = [
   "TODO",
   "IN_PROGRESS",
@@ -27,6 +41,8 @@ export interface BoardColumn {
   title: string;
   state: State;
   statuses: readonly Status[];
+  /** Hidden while it is empty. */
+  isRare?: boolean;
 }
 
 /** The board from left to right: what moves, what waits for somebody, what is over. */
@@ -35,8 +51,9 @@ export const boardColumns: readonly BoardColumn[] = [
   { title: texts.columns.queued, state: "queued", statuses: ["TODO"] },
   { title: texts.columns.working, state: "working", statuses: ["IN_PROGRESS"] },
   { title: texts.columns.person, state: "person", statuses: ["AWAITING_APPROVAL"] },
-  { title: texts.columns.done, state: "done", statuses: ["DONE", "SKIPPED"] },
-  { title: texts.columns.failed, state: "failed", statuses: ["FAILED", "CANCELLED"] },
+  { title: texts.columns.done, state: "done", statuses: ["DONE"] },
+  { title: texts.columns.failed, state: "failed", statuses: ["FAILED"] },
+  { title: texts.columns.cancelled, state: "off", statuses: ["CANCELLED", "SKIPPED"], isRare: true },
 ];
 
 export const isFinished = (status: Status) =>

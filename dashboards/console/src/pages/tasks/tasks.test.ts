@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Schemas } from "@/api";
+import { attemptErrors } from "./attempt-errors";
 import { changesOf, emptyTask, newTask } from "./fields";
 import { spansOf } from "./spans";
 import { byColumn, obstacles, type Task } from "./task";
@@ -9,7 +10,7 @@ const task = (id: string, status: Task["status"]) => ({ id, status }) as Task;
 it("a card stands where its task says, the newest first", () => {
   const columns = byColumn([task("1", "TODO"), task("2", "DONE"), task("3", "DONE"), task("1", "DONE")]);
   const ids = columns.map((column) => column.map(({ id }) => id));
-  expect(ids).toEqual([[], [], [], [], ["3", "2", "1"], []]);
+  expect(ids).toEqual([[], [], [], [], ["3", "2", "1"], [], []]);
 });
 
 it("what cannot be done says why", () => {
@@ -80,5 +81,23 @@ it("a timeline has the steps in their attempts, and no bar for what ended in an 
     ["phase:3", "queued", 0],
     ["phase:4", "done", 0],
     ["step:read", "done", 1],
+  ]);
+});
+
+it("each failed attempt has its error, also one that repeats the previous error", () => {
+  const history: [Task["status"], number, string?][] = [
+    ["IN_PROGRESS", 1],
+    ["SCHEDULED", 1, "timeout"],
+    ["IN_PROGRESS", 2],
+    ["WAITING", 2],
+    ["IN_PROGRESS", 3],
+    ["FAILED", 3],
+  ];
+  const phases = history.map(
+    ([status, attempt, error], id) => ({ id, status, attempt, detail: error && { error } }) as Schemas["Phase"],
+  );
+  expect(attemptErrors(phases).map(({ attempt, error }) => [attempt, error])).toEqual([
+    [3, "timeout"],
+    [1, "timeout"],
   ]);
 });

@@ -1,8 +1,8 @@
 import type { ReactNode } from "react";
-import { api, newKey, useAction } from "@/api";
+import { api, newKey } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Money, toast, useConfirm } from "@/ui";
+import { Money, toast, useAction, useConfirm } from "@/ui";
 import type { Task } from "./task";
 
 const touches = ["tasks", "inbox", "overview", "workflow-runs"];

@@ -1,8 +1,11 @@
-import { useState } from "react";
-import { api, type Schemas, useForm } from "@/api";
+import { lazy, Suspense, useMemo, useState } from "react";
+import { api, ApiError, type Schemas } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/workflows";
-import { Field, FormDialog, JsonInput } from "@/ui";
+import { FormDialog, Skeleton, useForm } from "@/ui";
+import { describe, locate, type Mistake, readDefinition, writeDefinition } from "./definition";
+
+const YamlEditor = lazy(() => import("./YamlEditor"));
 
 interface DefinitionFormProps {
   /** The version to begin with. */
@@ -10,16 +13,23 @@ interface DefinitionFormProps {
   onClose: () => void;
 }
 
-/** A workflow, or the next version of one, as its definition. */
+/** A workflow, or the next version of one, as YAML or JSON. */
 export function DefinitionForm({ workflow, onClose }: DefinitionFormProps) {
   const { open } = useOpen();
-  const [isJson, setJson] = useState(true);
+  const [initial] = useState(() => (workflow ? writeDefinition(workflow.definition as object) : texts.example));
+  const [refused, setRefused] = useState<Mistake | null>(null);
   const form = useForm({
-    initial: { definition: workflow ? withoutVersion(workflow.definition) : texts.example },
-    check: () => ({ definition: isJson ? undefined : texts.checkJson }),
-    submit: ({ definition }, key) =>
-      // The API checks it, and names the place of what is wrong.
-      api.post("/api/workflows", { body: definition as Schemas["NewWorkflow"], key }),
+    initial: { text: initial },
+    check: ({ text }) => ({ text: readDefinition(text).mistakes[0]?.message }),
+    submit: async ({ text }, key) => {
+      const body = readDefinition(text).definition as Schemas["NewWorkflow"];
+      try {
+        return await api.post("/api/workflows", { body, key });
+      } catch (error) {
+        if (error instanceof ApiError && error.field) setRefused(locate(text, error.field, error.detail));
+        throw error;
+      }
+    },
     touches: ["workflows"],
     done: texts.created,
     onDone: (created) => {
@@ -27,34 +37,34 @@ export function DefinitionForm({ workflow, onClose }: DefinitionFormProps) {
       open("workflow", created.id);
     },
   });
+  const { text } = form.values;
+  const mistakes = useMemo(() => (refused ? [refused] : readDefinition(text).mistakes), [refused, text]);
   return (
     <FormDialog
       open
       wide
       onOpenChange={onClose}
-      form={form}
+      // An error that has a place is shown with its line, below the editor.
+      form={refused ? { ...form, error: null } : form}
       title={workflow ? texts.editTitle(workflow.name) : texts.createTitle}
       description={workflow ? texts.editHint : texts.createHint}
       action={workflow ? texts.save : texts.create}
     >
-      <Field form={form} name="definition" label={texts.definition}>
-        {({ onChange, ...bind }) => (
-          <JsonInput
-            {...bind}
-            rows={16}
-            onChange={(next, isValid) => {
-              setJson(isValid);
-              onChange(next as object);
-            }}
-          />
-        )}
-      </Field>
+      <Suspense fallback={<Skeleton height={440} />}>
+        <YamlEditor
+          label={texts.definition}
+          initial={initial}
+          mistakes={mistakes}
+          onChange={(next) => {
+            setRefused(null);
+            form.set({ text: next });
+          }}
+        />
+      </Suspense>
+      {text.includes("{%") && <p className="text-sm text-person">{texts.hasStatement}</p>}
+      <p role="alert" className="min-h-5 text-sm wrap-anywhere text-failed">
+        {mistakes[0] && describe(text, mistakes[0])}
+      </p>
     </FormDialog>
   );
-}
-
-/** The next version gets the next number by itself. */
-function withoutVersion(definition: unknown): object {
-  const members = Object.entries(definition as object);
-  return Object.fromEntries(members.filter(([name]) => name !== "version"));
 }

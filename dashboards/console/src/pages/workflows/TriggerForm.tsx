@@ -1,7 +1,7 @@
-import { api, type Schemas, useForm } from "@/api";
+import { api, type Schemas } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/workflows";
-import { FormDialog } from "@/ui";
+import { FormDialog, useForm } from "@/ui";
 import { missingOf, schemaOf, startingValues } from "@/ui/variables";
 import { VariablesInput } from "@/ui/variables-input";
 

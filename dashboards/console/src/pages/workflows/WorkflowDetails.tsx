@@ -1,7 +1,8 @@
 import { Ellipsis, Pencil, Play, Power } from "lucide-react";
 import { useState } from "react";
-import { api, apiQuery, type Schemas, useAction, useCan, useQuery, wholeList } from "@/api";
+import { api, apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, PageLink, useCommands } from "@/app";
+import { wholeList } from "@/live";
 import { texts } from "@/texts/workflows";
 import {
   Async,
@@ -21,6 +22,7 @@ import {
   Switch,
   Table,
   Time,
+  useAction,
 } from "@/ui";
 import { runMark, runWord } from "@/ui/run-mark";
 import { schemaOf, takesNothing } from "@/ui/variables";

@@ -1,10 +1,11 @@
 import { Play, Plus } from "lucide-react";
 import { useMemo, useState } from "react";
-import { type Schemas, useList } from "@/api";
+import type { Schemas } from "@/api";
 import { Page, useCommands } from "@/app";
+import { formatTime } from "@/lib/format";
+import { useList } from "@/live";
 import { texts } from "@/texts/workflows";
 import { Badge, Button, type Column, DataTable, EmptyState, IconButton, Mark } from "@/ui";
-import { formatTime } from "@/ui/format";
 import { runMark, runWord } from "@/ui/run-mark";
 import { startingVersions } from "@/ui/workflow-input";
 import { DefinitionForm } from "./DefinitionForm";

@@ -1,5 +1,5 @@
 import { writeJson } from "@/api";
-import { devartCommand } from "@/ui/format";
+import { devartCommand } from "@/lib/format";
 import type { JsonSchema } from "@/ui/schema-fields";
 import { startingValues } from "@/ui/variables";
 

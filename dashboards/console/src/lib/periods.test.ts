@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { before, daysOf, periodOf } from "./periods";
+import { before, daysOf, hourText, parsePeriod, parseRange, periodOf } from "./periods";
 
 const now = Date.parse("2026-03-01T23:30:00Z");
 
@@ -17,6 +17,23 @@ describe("a period", () => {
       until: "2026-12-31",
     });
   });
+
+  it("may be yesterday, a range of days, or an hour", () => {
+    expect(parsePeriod("yesterday", now)).toEqual({ since: "2026-02-28", until: "2026-02-28" });
+    expect(parseRange("2026-01-30..2026-01-31", now)).toEqual({
+      since: "2026-01-30T00:00:00.000Z",
+      until: "2026-02-01T00:00:00.000Z",
+    });
+    expect(parseRange(hourText(now), now)).toEqual({
+      since: "2026-03-01T23:00:00.000Z",
+      until: "2026-03-02T00:00:00.000Z",
+    });
+  });
+
+  it.each(["", "soon", "2026-02-02..2026-02-01", "2020-01-01..2026-01-01", "2026-13-01..2026-13-02"])(
+    "is not %j",
+    (text) => expect(parseRange(text, now)).toBeNull(),
+  );
 
   it("is compared with as many days right before it", () => {
     expect(before({ since: "2026-03-01", until: "2026-03-07" })).toEqual({

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { address } from "./client";
-import { errorsOf } from "./form";
-import { missing, newIn } from "./list";
-import { ApiError, asSentence } from "./problem";
-import { queryClient } from "./queries";
-import { isAtLeast } from "./roles";
+import { address } from "@/api/client";
+import { ApiError, asSentence } from "@/api/problem";
+import { queryClient } from "@/api/queries";
+import { isAtLeast } from "@/api/roles";
+import { missing, newIn } from "@/live/list";
+import { errorsOf } from "@/ui/form";
 
 it("an address has its parameters filled in, and no empty ones", () => {
   const given = { path: { id: "a/b" }, query: { status: "TODO", q: "", cursor: null, limit: 5 } };

@@ -1,17 +1,16 @@
-import { texts } from "@/texts/ui";
+const UNKNOWN = "–";
 
-const cents = new Intl.NumberFormat("en", {
-  style: "currency",
-  currency: "USD",
-  minimumFractionDigits: 2,
-  maximumFractionDigits: 2,
-});
-const millionths = new Intl.NumberFormat("en", {
-  style: "currency",
-  currency: "USD",
-  minimumFractionDigits: 6,
-  maximumFractionDigits: 6,
-});
+/** The ledger counts millionths of a dollar. */
+const MOST_DECIMALS = 6;
+
+function dollarFormat(least: number, most: number): Intl.NumberFormat {
+  const digits = { minimumFractionDigits: least, maximumFractionDigits: most };
+  return new Intl.NumberFormat("en", { style: "currency", currency: "USD", ...digits });
+}
+
+/** By the most decimals shown, from two. */
+const dollars = [2, 3, 4, 5, 6].map((most) => dollarFormat(2, most));
+const millionths = dollarFormat(MOST_DECIMALS, MOST_DECIMALS);
 const counts = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
 const days = new Intl.DateTimeFormat("en", { dateStyle: "medium" });
 const moments = new Intl.DateTimeFormat("en", {
@@ -27,11 +26,26 @@ const moments = new Intl.DateTimeFormat("en", {
 
 type Maybe<T> = T | null | undefined;
 
-/** To the cent. What is more than nothing is never shown as nothing. */
+/** To the cent, or to two significant digits if that is more: `$12.30`, `$0.034`, `$0.00052`. */
 export function formatMoney(usd: Maybe<number>): string {
-  if (usd === null || usd === undefined) return texts.unknown;
-  if (usd !== 0 && Math.abs(usd) < 0.005) return usd > 0 ? "<$0.01" : ">-$0.01";
-  return cents.format(usd);
+  return usd === null || usd === undefined ? UNKNOWN : withDecimals(usd, decimalsOf(usd));
+}
+
+/** Two amounts that are compared, with as many digits as it takes to tell them apart. */
+export function formatMoneyPair(one: number, other: number): [string, string] {
+  const decimals = Math.max(decimalsOf(one), decimalsOf(other), decimalsOf(other - one));
+  return [withDecimals(one, decimals), withDecimals(other, decimals)];
+}
+
+function decimalsOf(usd: number): number {
+  const amount = Number(Math.abs(usd).toFixed(MOST_DECIMALS));
+  if (amount === 0) return 2;
+  return Math.min(Math.max(1 - Math.floor(Math.log10(amount)), 2), MOST_DECIMALS);
+}
+
+function withDecimals(usd: number, decimals: number): string {
+  // Sums of floats can miss zero by a tiny amount, which must not print as -$0.00.
+  return (dollars[decimals - 2] ?? millionths).format(Math.abs(usd) < 5e-7 ? 0 : usd);
 }
 
 export function formatExactMoney(usd: number): string {
@@ -39,7 +53,7 @@ export function formatExactMoney(usd: number): string {
 }
 
 export function formatCount(value: Maybe<number>): string {
-  return value === null || value === undefined ? texts.unknown : counts.format(value);
+  return value === null || value === undefined ? UNKNOWN : counts.format(value);
 }
 
 const SECOND = 1_000;
@@ -49,7 +63,7 @@ const DAY = 24 * HOUR;
 
 /** `840 ms`, `3.2 s`, `4 m 12 s`, `2 h 5 m`, `3 d 4 h`. */
 export function formatDuration(ms: Maybe<number>): string {
-  if (ms === null || ms === undefined || Number.isNaN(ms)) return texts.unknown;
+  if (ms === null || ms === undefined || Number.isNaN(ms)) return UNKNOWN;
   const length = Math.max(0, ms);
   if (length < SECOND) return `${Math.round(length)} ms`;
   if (length < 10 * SECOND) return `${(Math.floor(length / 100) / 10).toFixed(1)} s`;
@@ -67,9 +81,9 @@ function two(length: number, unit: number, name: string, part: number, partName:
 
 /** `now`, `5 m ago`, `in 3 h`; further away the day. */
 export function formatTime(at: Maybe<string | number>, now = Date.now()): string {
-  if (at === null || at === undefined) return texts.unknown;
+  if (at === null || at === undefined) return UNKNOWN;
   const moment = typeof at === "number" ? at : Date.parse(at);
-  if (Number.isNaN(moment)) return texts.unknown;
+  if (Number.isNaN(moment)) return UNKNOWN;
   const distance = Math.abs(now - moment);
   if (distance < 5 * SECOND) return "now";
   if (distance > 30 * DAY) return days.format(moment);
@@ -105,11 +119,6 @@ export function postCommand(url: string, role: string, json: string): string {
   return `curl ${shellWord(url)} \\
   -H "Authorization: Bearer $(${devartCommand("token", "--role", role)})" \\
   -H 'Content-Type: application/json' -d ${shellWord(json)}`;
-}
-
-/** Makes a task that people are asked about. */
-export function questionCommand(apiUrl: string): string {
-  return postCommand(`${apiUrl}/api/tasks`, "supervisor", texts.question);
 }
 
 /** Says how to make the App at GitHub, for where GitHub reaches the API; from here it may reach nothing. */

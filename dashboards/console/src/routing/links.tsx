@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { MouseEvent, ReactNode } from "react";
-import { cx } from "@/ui/cx";
+import { withBase } from "@/lib/base-path";
+import { cx } from "@/lib/cx";
 import { EntityName } from "./names";
 import { useOpen } from "./open";
 import { hasPage, pathOf } from "./registry";
@@ -49,7 +50,7 @@ export function EntityLink({ kind, id, children, ...more }: EntityLinkProps) {
   if (path === null) return <span className={className}>{label}</span>;
   return (
     <a
-      href={path}
+      href={withBase(path)}
       tabIndex={tabIndex}
       data-title={isTitle}
       aria-current={isOpen || undefined}

@@ -1,5 +1,5 @@
 import { AuthClient } from "@supabase/supabase-js";
-import { config } from "./config";
+import { config } from "@/lib/config";
 
 type Auth = InstanceType<typeof AuthClient>;
 

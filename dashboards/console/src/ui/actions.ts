@@ -1,9 +1,9 @@
 import { useMutation } from "@tanstack/react-query";
-import { toast } from "@/ui/toast";
-import { newKey } from "./key";
-import { patchRows } from "./list";
-import { explain } from "./problem";
-import { refetch, type Resource } from "./queries";
+import { explain } from "@/api/problem";
+import { refetch, type Resource } from "@/api/queries";
+import { newKey } from "@/lib/key";
+import { patchRows } from "@/live/list";
+import { toast } from "./toast";
 
 interface ActionOptions<I, A> {
   /** `key` is for `api.post(..., { key })`. */

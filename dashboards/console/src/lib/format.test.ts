@@ -1,12 +1,26 @@
 import { expect, it } from "vitest";
-import { formatDuration, formatExactMoney, formatMoney, formatExactTime, formatTime, safeUrl } from "./format";
+import { formatDuration, formatExactMoney, formatMoney, formatMoneyPair, formatExactTime, formatTime, safeUrl } from "./format";
 
-it("money is shown to the cent, and never as nothing when it is something", () => {
+it("money is shown to the cent, or to two significant digits", () => {
   expect(formatMoney(1234.5)).toBe("$1,234.50");
   expect(formatMoney(0)).toBe("$0.00");
-  expect(formatMoney(0.0042)).toBe("<$0.01");
+  expect(formatMoney(0.0042)).toBe("$0.0042");
+  expect([0.03, 0.0342, 0.5, 0.000001, -0.004].map(formatMoney)).toEqual([
+    "$0.03",
+    "$0.034",
+    "$0.50",
+    "$0.000001",
+    "-$0.004",
+  ]);
+  expect(formatMoney(0.3 - 0.1 - 0.2)).toBe("$0.00");
   expect(formatMoney(null)).toBe("–");
   expect(formatExactMoney(0.0042)).toBe("$0.004200");
+});
+
+it("amounts that are compared can be told apart", () => {
+  expect(formatMoneyPair(0.025, 0.0312)).toEqual(["$0.025", "$0.0312"]);
+  expect(formatMoneyPair(10, 10.0004)).toEqual(["$10.00", "$10.0004"]);
+  expect(formatMoneyPair(10, 25)).toEqual(["$10.00", "$25.00"]);
 });
 
 it("durations have two units at most", () => {

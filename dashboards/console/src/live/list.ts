@@ -1,12 +1,13 @@
 import { type InfiniteData, queryOptions, useInfiniteQuery } from "@tanstack/react-query";
 import { useCallback, useEffect, useMemo, useRef, useState } from "react";
-import { type Change, useConnection, useLive } from "@/live";
-import { matches, merged, type Row } from "@/live/change";
-import { tableOf } from "@/live/tables";
-import { api } from "./client";
-import { ApiError } from "./problem";
-import { queryClient, queryKey, resourceOf } from "./queries";
-import type { Answer, Optional, PathOf, Request } from "./types";
+import { api } from "@/api/client";
+import { ApiError } from "@/api/problem";
+import { queryClient, queryKey, resourceOf } from "@/api/queries";
+import type { Answer, Optional, PathOf, Request } from "@/api/types";
+import { type Change, matches, merged, type Row } from "./change";
+import { useConnection } from "./connection";
+import { useLive } from "./live";
+import { tableOf } from "./tables";
 
 const PAGE_ROWS = 100;
 /** As the API allows for a page. */

@@ -1,8 +1,8 @@
 import { useRef, useState } from "react";
-import { toast } from "@/ui/toast";
-import { newKey } from "./key";
-import { ApiError, explain } from "./problem";
-import { refetch, type Resource } from "./queries";
+import { ApiError, explain } from "@/api/problem";
+import { refetch, type Resource } from "@/api/queries";
+import { newKey } from "@/lib/key";
+import { toast } from "./toast";
 
 interface FormOptions<V extends object, A> {
   initial: V;
