@@ -40,12 +40,12 @@ export const texts = {
   },
   /** What a task can wait for. */
   waits: {
-    money: "Waiting for budget",
-    people: "Waiting for approval",
-    event: "Waiting for an event",
+    money: "Needs budget",
+    people: "Needs approval",
+    event: "Awaiting event",
     time: "Sleeping",
-    children: "Waiting for child tasks",
-    tasks: "Waiting for dependencies",
+    children: "Awaiting child tasks",
+    tasks: "Awaiting dependencies",
   },
   /** The entries of the ledger. */
   charges: {

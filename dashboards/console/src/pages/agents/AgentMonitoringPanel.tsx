@@ -89,7 +89,7 @@ const columnsOf = (hours: number): Column<AgentActivity>[] => [
   {
     id: "success",
     header: texts.success,
-    width: "68px",
+    width: "88px",
     align: "right",
     sort: successPercent,
     cell: (agent) => <Success agent={agent} />,

@@ -69,7 +69,7 @@ const columns: Column<Costs>[] = [
     header: texts.failed,
     width: "auto",
     align: "right",
-    cell: ({ failed_percent }) => `${failed_percent} %`,
+    cell: ({ failed_percent }) => `${failed_percent}%`,
   },
   money("wasted", texts.wasted, (it) => it.wasted_usd),
 ];

@@ -79,8 +79,8 @@ function Totals({ period, usage }: { period: Period; usage: Usage[] | undefined 
 
 function compared(by: number | null): string {
   if (by === null) return texts.noBefore;
-  const percent = `${Math.round(Math.abs(by) * 100)} %`;
-  if (percent === "0 %") return texts.same;
+  const percent = `${Math.round(Math.abs(by) * 100)}%`;
+  if (percent === "0%") return texts.same;
   return by > 0 ? texts.more(percent) : texts.less(percent);
 }
 

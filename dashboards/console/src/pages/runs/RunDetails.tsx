@@ -57,7 +57,7 @@ function RunBody({ run }: { run: Run }) {
   return (
     <div className="flex min-w-0 flex-col gap-4">
       <Standing run={run} asked={asked.length} />
-      <div className="grid grid-cols-3 gap-3">
+      <div className="grid grid-cols-2 gap-3 max-sm:*:last:col-span-2 sm:grid-cols-3">
         <Stat label={texts.steps} value={texts.stepsDone(ended.length, run.templates.length)} />
         <Stat label={texts.took} value={<Duration from={run.started_at} to={run.finished_at} />} />
         <Stat label={texts.cost} value={<Money usd={run.cost_usd} />} />

@@ -19,7 +19,7 @@ test("a step that no agent took waits for its turn, for a person or for an event
   expect(stateOf(step("a", "IN_PROGRESS"), asking)).toBe("person");
   expect(stateOf(begun, undefined)).toBe("working");
   expect(stateOf(begun, waiting)).toBe("waiting");
-  expect(wordOf(begun, waiting)).toBe("Waiting for an event");
+  expect(wordOf(begun, waiting)).toBe("Awaiting event");
   expect(stateOf(step("a", "DONE"), undefined)).toBe("done");
 });
 

@@ -94,7 +94,7 @@ const columns: readonly Column<Sandbox>[] = [
   {
     id: "status",
     header: texts.status,
-    width: "96px",
+    width: "112px",
     phone: "detail",
     cell: ({ status }) => sandboxWord(status),
   },

@@ -83,7 +83,7 @@ const numbers: Column<Workflow>[] = [
   {
     id: "steps",
     header: texts.steps,
-    width: "60px",
+    width: "104px",
     align: "right",
     from: 900,
     cell: (workflow) => stepsOf(workflow),
