@@ -14,7 +14,7 @@ for (const line of ["TimeoutError: too slow", "KeyError: total"]) {
     select devart.settle_charge((devart.reserve_charge(
       s.id, 0.01, task_id => t.task_id, lease_token => t.lease_token) ->> 'hold_id')::uuid, 0.0021)
     from claimed t, devart.service_registry s;
-    select devart.fail_task(t.task_id, t.lease_token, '${line}\n\n${trace(line)}') from claimed t`);
+    select devart.report_task_failure(t.task_id, t.lease_token, '${line}\n\n${trace(line)}') from claimed t`);
 }
 sql("select devart.cancel_task(devart.create_task('Not needed'))");
 const page = await signedIn("supervisor", `/tasks/${task}`);
