@@ -8,7 +8,7 @@ const BASE = "/tools/devart";
 
 test("the console works below a path, and requests nothing outside it", async () => {
   await startRealtime();
-  const task = sql("select devart.create_task('Count the words')");
+  const task = sql("select id from devart.create_task('Count the words')");
   const page = await visitor();
   const paths = [];
   for (const event of ["request", "websocket"]) page.on(event, (it) => paths.push(new URL(it.url()).pathname));

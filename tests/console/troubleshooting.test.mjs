@@ -6,7 +6,7 @@ import { signedIn, sql } from "./surroundings.mjs";
 
 sql(`insert into devart.service_registry (name, budget_usd) values ('model', 10);
   select devart.register_agent('clerk')`);
-const task = sql("select devart.create_task('Parse the invoice', max_retries => 1)");
+const task = sql("select id from devart.create_task('Parse the invoice', max_retries => 1)");
 const trace = (line) => `Traceback (most recent call last):\n  File "agent.py", line 7\n${line}`;
 for (const line of ["TimeoutError: too slow", "KeyError: total"]) {
   sql(`update devart.tasks set status = 'TODO', run_at = null where status = 'SCHEDULED';
@@ -16,7 +16,7 @@ for (const line of ["TimeoutError: too slow", "KeyError: total"]) {
     from claimed t, devart.service_registry s;
     select devart.report_task_failure(t.task_id, t.lease_token, '${line}\n\n${trace(line)}') from claimed t`);
 }
-sql("select devart.cancel_task(devart.create_task('Not needed'))");
+sql("select devart.cancel_task(id) from devart.create_task('Not needed')");
 const page = await signedIn("supervisor", `/tasks/${task}`);
 const row = (name) => page.getByRole("row", { name });
 

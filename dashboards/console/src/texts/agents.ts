@@ -45,7 +45,7 @@ export const texts = {
   nameMissing: "Enter a name.",
   capabilities: "Capabilities",
   capabilitiesHint: "The agent can claim a task if it has all of the task's required capabilities.",
-  capabilitiesPlaceholder: "word-count",
+  capabilitiesPlaceholder: "summarize",
   version: "Version",
 
   keyTitle: (name: string) => `API key for ${name}`,
@@ -56,7 +56,7 @@ export const texts = {
   startHint: "It starts claiming tasks immediately, including tasks with no required capabilities.",
   prepare: "Set up the agent",
   prepareHint:
-    "Run this in your devart clone, then put your code into handle() in my-agent/agent.py. Until you do, the template's example handler runs for every task it claims.",
+    "Run this in your devart clone, then put your code into handle() in my-agent/agent.py. Until you do, it summarizes the payload.text of each task it claims.",
   keyDone: "I have saved the key",
   waitingFor: "Waiting for the agent to connect…",
   hasCome: "The agent is connected",

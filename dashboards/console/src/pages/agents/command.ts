@@ -4,7 +4,7 @@ import { shellWord } from "@/lib/format";
 export const prepareCommand = [
   "cp -r agents/template my-agent",
   "python3 -m venv my-agent/.venv",
-  "my-agent/.venv/bin/pip install --quiet ./agents/sdk",
+  "my-agent/.venv/bin/pip install --quiet './agents/sdk[openai]'",
 ].join("\n");
 
 /** Starts it with this key. From then on it takes real tasks. */
