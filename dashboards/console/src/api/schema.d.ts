@@ -4113,6 +4113,10 @@ export interface paths {
                     agent_id?: string;
                     /** @description `next_cursor` of the page before. */
                     cursor?: string;
+                    /**
+                     * @description What must have happened to the task in the range: `created` (the default), `finished` or
+                     *     `charged`.
+                     */
                     event?: string;
                     /** @description Only those that cost far more than their peers, or only the others. */
                     flagged?: boolean;
@@ -4120,11 +4124,13 @@ export interface paths {
                     priority?: components["schemas"]["TaskPriority"];
                     /** @description Words in the title. */
                     q?: string;
-                    since?: string;
+                    /** @description Start of a time range, inclusive. See `event`. */
+                    since?: components["schemas"]["Timestamp"];
                     status?: components["schemas"]["TaskStatus"];
                     /** @description Only work from outside, or only the other. */
                     trust?: components["schemas"]["Trust"];
-                    until?: string;
+                    /** @description End of a time range, exclusive. */
+                    until?: components["schemas"]["Timestamp"];
                     workflow_run_id?: string;
                 };
                 header?: never;
@@ -7380,7 +7386,8 @@ export interface components {
              *     came and that nothing moves on.
              */
             kind: string;
-            lacks_approvers?: boolean;
+            /** @description Whether it is your own request and too few other users can approve it. */
+            lacks_approvers: boolean;
             /** @description Why you cannot approve it. */
             objection?: string | null;
             since?: components["schemas"]["Timestamp"] | null;
@@ -7739,7 +7746,8 @@ export interface components {
             idempotency_key?: string | null;
             /**
              * @description Whether the money is gone already: then no limit refuses the charge, and what crosses one
-             *     suspends the service. False: it is about to be, if there is room for it.
+             *     suspends the service. False: it is about to be, if there is room for it. Defaults to false
+             *     for versions 0.1 and 0.2 of the Python SDK, which expect a refusal over the limit.
              * @default true
              */
             spent?: boolean;
@@ -7810,8 +7818,8 @@ export interface components {
             /** @description For people; of a workflow its own when left out. */
             description?: string | null;
             /**
-             * @description A workflow as `POST /api/workflows` takes it, or an agent (docs/marketplace.md). At most 200
-             *     KiB.
+             * @description A workflow as `POST /api/workflows` takes it, or an agent (docs/guides/marketplace.md). At
+             *     most 200 KiB.
              */
             manifest: unknown;
             /**
@@ -8510,6 +8518,8 @@ export interface components {
                  *     came and that nothing moves on.
                  */
                 kind: string;
+                /** @description Whether it is your own request and too few other users can approve it. */
+                lacks_approvers: boolean;
                 /** @description Why you cannot approve it. */
                 objection: string | null;
                 since: components["schemas"]["Timestamp"] | null;
@@ -9562,9 +9572,13 @@ export interface components {
         RunDetail: components["schemas"]["Run"] & {
             templates: components["schemas"]["RunTemplate"][];
         };
+        /** @description A sandbox runner. All runners share the database login of the `kubernetes` bridge. */
         RunnerHealth: {
+            /** @description Whether it has reported in the last minute. */
             is_alive: boolean;
+            /** @description `kubernetes` or `local`. */
             name: string;
+            /** @description Why it cannot start sandboxes. Null if it can. */
             problem: string | null;
         };
         /**
@@ -10196,6 +10210,7 @@ export interface components {
             maintenance: components["schemas"]["PeriodicWork"];
             /** @description Each topic that has messages. */
             outbox: components["schemas"]["OutboxTopic"][];
+            /** @description Each sandbox runner that has ever connected. */
             sandbox_runners: components["schemas"]["RunnerHealth"][];
         };
         /** @description A piece of work. */

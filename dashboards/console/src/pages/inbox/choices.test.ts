@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { InboxItem } from "@/ui/waiting";
 import { choicesOf } from "./choices";
 
-const other: InboxItem = { id: "1", kind: "task", decisions: [], votes: 0 };
+const other: InboxItem = { id: "1", kind: "task", decisions: [], votes: 0, lacks_approvers: false };
 
 function asked(subject: string, decisions: InboxItem["decisions"], detail: unknown = null): InboxItem {
   const approval = { subject, detail } as InboxItem["approval"];

@@ -6,7 +6,7 @@ const now = new Date(2026, 11, 23, 12).getTime();
 
 function item(id: string, hoursAgo: number | null, cost_usd: number | null = null): InboxItem {
   const since = hoursAgo === null ? null : new Date(now - hoursAgo * 3_600_000).toISOString();
-  return { id, kind: "task", since, cost_usd, decisions: [], votes: 0 };
+  return { id, kind: "task", since, cost_usd, decisions: [], votes: 0, lacks_approvers: false };
 }
 
 test("the oldest day comes first, and of a day the most costly", () => {

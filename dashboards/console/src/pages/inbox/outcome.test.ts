@@ -3,7 +3,7 @@ import type { InboxItem } from "@/ui/waiting";
 import { outcomeOf } from "./outcome";
 
 const approval = { subject: "command", quorum: 1 } as InboxItem["approval"];
-const item: InboxItem = { id: "1", kind: "approval", approval, decisions: ["approve"], votes: 0 };
+const item: InboxItem = { id: "1", kind: "approval", approval, decisions: ["approve"], votes: 0, lacks_approvers: false };
 
 test("what people approved of their own is marked", () => {
   const approved = (is_own_request: boolean) =>
