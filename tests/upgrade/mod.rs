@@ -10,6 +10,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use devart_migrate::migrate;
+use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::runtime::Runtime;
 
@@ -19,6 +20,13 @@ use crate::support::{Database, run_sql, snapshot};
 
 /// Rows that 0.1.0 took; some of them are refused now.
 const ROWS: &str = include_str!("rows.sql");
+
+/// Their rows describe the schema and its defaults.
+const REWRITTEN_BY_MIGRATE: [&str; 3] = [
+    "devart.system_settings",
+    "devart_private.idempotent_files",
+    "devart_private.setting_defaults",
+];
 
 #[tokio::test]
 async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result<()> {
@@ -47,14 +55,23 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
 async fn a_database_with_rows_of_every_feature_keeps_each_value() -> Result<()> {
     let db = Database::empty().await?;
     install(&mut db.session().await?, "0.3.0").await?;
+    db.set("retention_days_tasks", json!(45)).await?;
     let before = snapshot::rows(&db.owner).await?;
     migrate(&db.url()).await?;
 
+    // A setting that somebody changed is kept; the others follow their defaults.
+    let settings: (Value, Value) = sqlx::query_as(
+        "select devart_private.setting('retention_days_tasks'),
+             devart_private.setting('max_held_percent')",
+    )
+    .fetch_one(&db.owner)
+    .await?;
+    assert_eq!(settings, (json!(45), json!(100)));
     assert_like_a_fresh_one(&db).await?;
     let filled = before.iter().filter(|(_, rows)| !rows.is_empty());
     assert!(filled.count() > 40, "the dump has rows");
     for (table, rows) in &before {
-        if table == "devart_private.idempotent_files" {
+        if REWRITTEN_BY_MIGRATE.contains(&table.as_str()) {
             continue;
         }
         // A row may have more columns now, and a table more rows.
