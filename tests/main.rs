@@ -14,6 +14,7 @@ mod cli;
 mod console;
 mod dashboards;
 mod database;
+mod docs;
 mod github;
 mod installation;
 mod knowledge;

@@ -33,9 +33,10 @@ struct Found {
 }
 
 async fn add_documents(db: &Database) -> Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
     for file in documents::find(&folder)? {
-        if file.parent() != Some(&folder) {
+        // The questions are labelled with handwritten pages for users.
+        if file.starts_with(folder.join("design")) || file.starts_with(folder.join("reference")) {
             continue;
         }
         let document = documents::read(&file)?;

@@ -3,6 +3,7 @@
 
 mod changes;
 mod conversation;
+mod docs;
 mod door;
 mod filters;
 mod interruptions;

@@ -5,6 +5,7 @@ mod approvals;
 mod chat;
 mod commands;
 mod delivery;
+mod docs;
 mod links;
 mod rate;
 mod refusals;
