@@ -6,7 +6,7 @@ export RUST_TEST_THREADS ?= $(shell nproc | awk '{ print $$1 < 4 ? 4 : $$1 }')
 # The tests of `make test-slow` and `make test-real`, as filters on names.
 SLOW = $(shell grep -v '^\#' tests/slow.txt)
 REAL = real::
-.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt bench devart
+.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt docs docs-site bench devart
 
 # A working control plane, from nothing. `devart up --foreground` stays in front.
 up: devart
@@ -55,6 +55,18 @@ check: devart
 fmt:
 	cargo fmt --all
 	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format agents tests
+
+# Regenerates docs/reference from the programs, the SDK and this clone's database, which it starts.
+docs: devart
+	$(DEVART) setup --tests
+	$(DEVART) up --no-demo
+	. .devart/env && PATH="$(dir $(DEVART)):$$PATH" .devart/venv/bin/python tests/docs/reference/generate.py
+
+# Builds the documentation site, with search, into .devart/site.
+docs-site:
+	python3 -m venv .devart/docs-venv
+	.devart/docs-venv/bin/pip install --quiet mkdocs==1.6.1
+	.devart/docs-venv/bin/mkdocs build
 
 # Speed as ratios against bare SQL in the same run.
 bench: devart
