@@ -1,1 +1,26 @@
 -- What 0.4.0 declares otherwise than 0.3.0 did; tests/upgrade/mod.rs compares with a fresh 0.4.0.
+
+CREATE  FUNCTION devart_private."reserve_model_call"(
+	"service_id" uuid, /* Option < Uuid > */
+	"asked_id" uuid, /* Option < Uuid > */
+	"agent_id" uuid, /* Option < Uuid > */
+	"task_id" uuid, /* Option < Uuid > */
+	"attempt" INT, /* Option < i32 > */
+	"input_unit" TEXT, /* Option < String > */
+	"input_tokens" bigint, /* Option < i64 > */
+	"least_output" INT, /* Option < i32 > */
+	"most_output" INT, /* Option < i32 > */
+	"choices" INT, /* Option < i32 > */
+	"ttl_seconds" double precision /* Option < f64 > */
+) RETURNS jsonb /* Result < JsonB, ErrorReport > */
+VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'reserve_model_call_wrapper';
+
+CREATE  FUNCTION devart_private."settle_model_call"(
+	"hold_id" uuid, /* Uuid */
+	"usage" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < JsonB, ErrorReport > */
+STRICT VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'settle_model_call_wrapper';

@@ -528,6 +528,23 @@ VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'reserve_for_agent_wrapper';
 
+CREATE  FUNCTION devart_private."reserve_model_call"(
+	"service_id" uuid, /* Option < Uuid > */
+	"asked_id" uuid, /* Option < Uuid > */
+	"agent_id" uuid, /* Option < Uuid > */
+	"task_id" uuid, /* Option < Uuid > */
+	"attempt" INT, /* Option < i32 > */
+	"input_unit" TEXT, /* Option < String > */
+	"input_tokens" bigint, /* Option < i64 > */
+	"least_output" INT, /* Option < i32 > */
+	"most_output" INT, /* Option < i32 > */
+	"choices" INT, /* Option < i32 > */
+	"ttl_seconds" double precision /* Option < f64 > */
+) RETURNS jsonb /* Result < JsonB, ErrorReport > */
+VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'reserve_model_call_wrapper';
+
 CREATE  FUNCTION devart_private."seal_lease_token"(
 	"token" uuid /* Uuid */
 ) RETURNS uuid /* Uuid */
@@ -541,6 +558,14 @@ CREATE  FUNCTION devart_private."service_waits_until"(
 STRICT STABLE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'service_waits_until_wrapper';
+
+CREATE  FUNCTION devart_private."settle_model_call"(
+	"hold_id" uuid, /* Uuid */
+	"usage" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < JsonB, ErrorReport > */
+STRICT VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'settle_model_call_wrapper';
 
 CREATE  FUNCTION devart_private."split_document"(
 	"content" TEXT /* & str */

@@ -44,6 +44,7 @@ impl Reason {
             Reason::Disabled => "service is disabled".to_owned(),
             Reason::Deferred => "service is deferred: its provider asked to wait".to_owned(),
             Reason::BudgetExceeded => "budget exceeded".to_owned(),
+            Reason::BudgetOfScopeExceeded(BudgetScope::Total) => "total budget exceeded".to_owned(),
             Reason::BudgetOfScopeExceeded(scope) => format!("budget of the {scope} exceeded"),
             Reason::PriceUnknown(unit) => {
                 format!("price unknown: the service has no price for unit {unit}")
@@ -56,7 +57,7 @@ impl Reason {
     }
 
     /// Whether a smaller amount would be admitted.
-    fn is_for_want_of_money(&self) -> bool {
+    pub fn is_for_want_of_money(&self) -> bool {
         matches!(
             self,
             Reason::BudgetExceeded | Reason::BudgetOfScopeExceeded(_) | Reason::TooMuchHeld(_)

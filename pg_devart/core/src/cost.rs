@@ -39,6 +39,14 @@ impl Cost {
         }
     }
 
+    /// A cost that prices decide.
+    pub fn of_usage(usage: Usage) -> Self {
+        Cost {
+            amount_usd: None,
+            usage: Some(usage),
+        }
+    }
+
     /// Whether prices decide what it comes to.
     pub fn needs_prices(&self) -> bool {
         self.amount_usd.is_none()

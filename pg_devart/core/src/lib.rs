@@ -25,6 +25,7 @@ pub mod marketplace;
 pub mod moment;
 pub mod next_mover;
 pub mod outlier;
+pub mod output_cap;
 pub mod passages;
 pub mod passed_over;
 pub mod price;

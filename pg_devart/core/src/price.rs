@@ -53,6 +53,16 @@ impl From<PriceError> for ArgumentError {
 /// The longest name of a unit, as the table of prices has it.
 const MAX_UNIT_CHARS: usize = 64;
 
+/// Input tokens that were neither read from a cache nor written to one.
+pub const INPUT: &str = "input_token";
+pub const OUTPUT: &str = "output_token";
+const CACHED_INPUT: &str = "cached_input_token";
+const CACHE_WRITE: &str = "cache_write_token";
+const CACHE_WRITE_1H: &str = "cache_write_1h_token";
+
+/// The units that add up to a call's total input.
+const INPUTS: [&str; 4] = [INPUT, CACHED_INPUT, CACHE_WRITE, CACHE_WRITE_1H];
+
 /// Units used, and how many of each: `{"input_token": 1200, "output_token": 300}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage(BTreeMap<String, Decimal>);
@@ -73,10 +83,12 @@ struct Price {
 struct Threshold {
     units: Decimal,
     usd: Decimal,
+    /// `units` is compared with the call's total input instead of this unit.
+    of_total_input: bool,
 }
 
 impl Price {
-    /// A number; or an object of `usd`, `above_units` and `usd_above`.
+    /// A number; or an object of `usd`, `above_units`, `usd_above` and perhaps `total_input`.
     fn from_json(json: &Value) -> Option<Self> {
         if let Some(usd) = decimal(json) {
             return Some(Price { usd, above: None });
@@ -87,28 +99,38 @@ impl Price {
             above: Some(Threshold {
                 units: member("above_units")?,
                 usd: member("usd_above")?,
+                of_total_input: json["total_input"] == true,
             }),
         })
     }
 
     fn to_json(self) -> Value {
         let usd = number(self.usd.normalize());
+        let Some(above) = self.above else {
+            return usd;
+        };
+        let mut json = json!({
+            "usd": usd,
+            "above_units": number(above.units.normalize()),
+            "usd_above": number(above.usd.normalize()),
+        });
+        if above.of_total_input {
+            json["total_input"] = true.into();
+        }
+        json
+    }
+
+    /// Of one, in a call that uses so many, and so much input in all.
+    fn in_call_of(self, quantity: Decimal, total_input: Decimal) -> Decimal {
         match self.above {
-            None => usd,
-            Some(above) => json!({
-                "usd": usd,
-                "above_units": number(above.units.normalize()),
-                "usd_above": number(above.usd.normalize()),
-            }),
+            Some(above) if above.of_total_input && total_input > above.units => above.usd,
+            Some(above) if !above.of_total_input && quantity > above.units => above.usd,
+            _ => self.usd,
         }
     }
 
-    /// Of one, in a call that uses so many.
-    fn in_call_of(self, quantity: Decimal) -> Decimal {
-        match self.above {
-            Some(above) if quantity > above.units => above.usd,
-            _ => self.usd,
-        }
+    fn depends_on_total_input(&self) -> bool {
+        self.above.is_some_and(|above| above.of_total_input)
     }
 
     fn dearest(self) -> Decimal {
@@ -129,6 +151,20 @@ impl Price {
 }
 
 impl Usage {
+    /// Usage of whole units.
+    pub fn of<const N: usize>(units: [(&str, u64); N]) -> Self {
+        Usage(
+            units
+                .map(|(unit, quantity)| (unit.to_owned(), quantity.into()))
+                .into(),
+        )
+    }
+
+    fn total_input(&self) -> Decimal {
+        let inputs = INPUTS.iter().filter_map(|unit| self.0.get(*unit));
+        inputs.fold(Decimal::ZERO, |sum, tokens| sum.saturating_add(*tokens))
+    }
+
     /// Reads usage from JSON.
     ///
     /// # Errors
@@ -222,12 +258,45 @@ impl Prices {
     /// # Errors
     /// As [`Prices::cost`].
     pub fn cost_of_more(&self, before: &Usage, more: &Usage) -> Result<Decimal, PriceError> {
-        let before = before.shared_with(more);
+        let before = match self.0.values().any(Price::depends_on_total_input) {
+            true => self.billable(before).0,
+            false => before.shared_with(more),
+        };
         Ok(self.cost(&before.plus(more)?)? - self.cost(&before)?)
     }
 
+    /// Whether the unit has a price.
+    pub fn has(&self, unit: &str) -> bool {
+        self.0.contains_key(unit)
+    }
+
+    /// What can be billed of a provider's usage, and the units that may cost more than that. Input
+    /// without a price of its own is billed as the nearest kind that has one.
+    pub fn billable(&self, usage: &Usage) -> (Usage, Vec<String>) {
+        let (mut billable, mut unpriced) = (Usage::default(), Vec::new());
+        for (unit, quantity) in &usage.0 {
+            let nearest: &[&str] = match unit.as_str() {
+                CACHE_WRITE_1H => &[CACHE_WRITE_1H, CACHE_WRITE, INPUT],
+                CACHED_INPUT | CACHE_WRITE => &[unit, INPUT],
+                _ => &[unit],
+            };
+            if let Some(billed) = nearest.iter().find(|unit| self.has(unit)) {
+                let sum = billable.0.entry((*billed).to_owned()).or_default();
+                *sum = sum.saturating_add(*quantity);
+            }
+            // Reading from a cache never costs more than input.
+            if !self.has(unit) && unit != CACHED_INPUT {
+                unpriced.push(unit.clone());
+            }
+        }
+        (billable, unpriced)
+    }
+
     fn exact_cost(&self, usage: &Usage) -> Result<Decimal, PriceError> {
-        self.cost_by(usage, Price::in_call_of)
+        let total_input = usage.total_input();
+        self.cost_by(usage, |price, quantity| {
+            price.in_call_of(quantity, total_input)
+        })
     }
 
     fn cost_by(
@@ -577,5 +646,32 @@ mod tests {
             let cost = long_context().cost(&mix.expect("priced"));
             assert!(cost.is_ok_and(|cost| cost <= usd(remaining)), "{remaining}");
         }
+    }
+
+    #[test]
+    fn total_input_chooses_the_tier_of_every_unit() {
+        let tier = |usd: u8, above: u8| json!({"usd": usd, "above_units": 100, "usd_above": above, "total_input": true});
+        let json = json!({INPUT: tier(2, 4), CACHED_INPUT: tier(1, 2), OUTPUT: tier(10, 15)});
+        let prices = Prices::from_json(&json).expect("prices");
+        assert_eq!(prices.to_json(), json);
+        let usage = |cached| Usage::of([(INPUT, 10), (CACHED_INPUT, cached), (OUTPUT, 200)]);
+        assert_eq!(prices.cost(&usage(90)), Ok((20 + 90 + 2000).into()));
+        assert_eq!(prices.cost(&usage(91)), Ok((40 + 182 + 3000).into()));
+        let more = prices.cost_of_more(&usage(91), &Usage::of([(OUTPUT, 1)]));
+        assert_eq!(more, Ok(15.into()));
+    }
+
+    #[test]
+    fn input_without_a_price_is_billed_as_the_nearest_kind() {
+        let prices = Prices::from_json(&json!({INPUT: 1, CACHE_WRITE: 2})).expect("prices");
+        let usage = [
+            (INPUT, 1),
+            (CACHED_INPUT, 2),
+            (CACHE_WRITE_1H, 4),
+            ("web_search", 1),
+        ];
+        let (billable, unpriced) = prices.billable(&Usage::of(usage));
+        assert_eq!(billable, Usage::of([(INPUT, 3), (CACHE_WRITE, 4)]));
+        assert_eq!(unpriced, [CACHE_WRITE_1H, "web_search"]);
     }
 }

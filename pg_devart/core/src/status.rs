@@ -342,6 +342,7 @@ sql_enums! {
         Task = "task",
         Run = "run",
         User = "user",
+        Total = "total",
     }
 }
 

@@ -1,4 +1,4 @@
-//! Limits beside the service's own: of the agent, the task, the run and the person.
+//! Limits beside the service's own: of the agent, the task, the run and the person, and the total.
 
 use devart_core::candidate::Budget;
 use pgrx::datum::Uuid;
@@ -118,9 +118,6 @@ fn read(row: &Row) -> (Budget<Uuid>, Uuid) {
 }
 
 fn applicable(session: &Session, payer: &Payer) -> Vec<Uuid> {
-    if payer.agent_id.is_none() && payer.task_id.is_none() {
-        return Vec::new();
-    }
     APPLICABLE.with(|statement| {
         let rows = statement.rows(session, &[payer.agent_id.into(), payer.task_id.into()]);
         rows.first().expect("a function gives a row").required(1)

@@ -28,7 +28,11 @@ pub fn of_arguments(
     Ok(Cost::new(amount_name, amount_usd, usage)?)
 }
 
-fn usage_of(json: &RawJsonb) -> Result<Usage, Error> {
+/// Reads the argument `usage`.
+///
+/// # Errors
+/// [`Error::InvalidArgument`] unless it is an object of units and quantities.
+pub fn usage_of(json: &RawJsonb) -> Result<Usage, Error> {
     let json = json::read("usage", json, MAX_DETAIL_BYTES)?;
     Ok(Usage::from_json(&json).map_err(ArgumentError::from)?)
 }

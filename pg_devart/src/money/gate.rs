@@ -58,6 +58,8 @@ pub enum Purpose {
     Spent,
     /// For a call that is about to be made.
     Hold,
+    /// As `Hold`, without substitutes: the gateway calls the model that is billed.
+    ModelCall,
     /// For a task that is to be claimed later.
     Promise,
 }
@@ -66,7 +68,11 @@ impl Purpose {
     /// Whether a service that is deferred refuses it: a call, but not money that is spent already,
     /// or that nothing is bought with yet.
     fn waits_for_the_provider(self) -> bool {
-        self == Purpose::Hold
+        self.is_for_a_call()
+    }
+
+    fn is_for_a_call(self) -> bool {
+        matches!(self, Purpose::Hold | Purpose::ModelCall)
     }
 
     /// Whether it is known what it costs; else an estimate of nothing is only a guess.
@@ -282,6 +288,9 @@ impl Ask<'_> {
     /// are paused.
     fn chain(&self) -> Result<Vec<Candidate>, Error> {
         let mut chain = candidate::chain(self.session, self.service_id)?;
+        if self.purpose == Purpose::ModelCall {
+            chain.truncate(1);
+        }
         let stops = stops::current();
         chain.retain(|candidate| {
             let service = Some(candidate.id);
@@ -337,7 +346,7 @@ impl Ask<'_> {
     /// and this one does not wait.
     fn lock_share(&self) -> bool {
         let is_limited =
-            self.purpose == Purpose::Hold && settings::current(self.session).limits_held_usd;
+            self.purpose.is_for_a_call() && settings::current(self.session).limits_held_usd;
         let agent_id = self.payer.agent_id.filter(|_| is_limited);
         agent_id.is_none_or(|agent_id| share::lock(self.session, agent_id, self.patient))
     }
@@ -345,7 +354,7 @@ impl Ask<'_> {
     /// The agent, if it is limited how much it has set aside: neither what is spent nor what people
     /// granted is.
     fn limited_agent(&self, amount: Decimal) -> Option<Uuid> {
-        let is_limited = self.purpose == Purpose::Hold && amount > self.granted;
+        let is_limited = self.purpose.is_for_a_call() && amount > self.granted;
         self.payer.agent_id.filter(|_| is_limited)
     }
 
@@ -367,7 +376,7 @@ impl Ask<'_> {
         let zero = Decimal::ZERO;
         let (spent, held) = match self.purpose {
             Purpose::Spend | Purpose::Spent => (amount, zero),
-            Purpose::Hold | Purpose::Promise => (zero, amount),
+            Purpose::Hold | Purpose::ModelCall | Purpose::Promise => (zero, amount),
         };
         Deltas { spent, held }
     }

@@ -44,6 +44,7 @@ pub struct Hold {
     /// What it was reserved and widened for, as far as that was told in units.
     pub usage: Usage,
     is_for_sandbox: bool,
+    is_for_gateway: bool,
 }
 
 impl Hold {
@@ -51,18 +52,31 @@ impl Hold {
     /// which knows what it costs: whoever could settle or release it would have it run unpaid.
     ///
     /// # Errors
-    /// [`Error::NotFound`], [`Error::Forbidden`], [`Error::WrongState`] for that of a sandbox.
+    /// [`Error::NotFound`], [`Error::Forbidden`], [`Error::WrongState`] for that of a sandbox or a
+    /// model call.
     pub fn lock(session: &Session, hold_id: Uuid, acting: Acting) -> Result<Self, Error> {
-        let hold = LOCK.with(|statement| {
-            let rows = statement.rows(session, &[hold_id.into()]);
-            rows.first().map(|row| Hold::read(hold_id, &row))
-        });
-        let hold = hold.ok_or_else(|| unknown(hold_id))?;
+        let hold = Self::lock_unchecked(session, hold_id)?;
         check_owner(&hold.payer, acting)?;
+        if hold.is_for_gateway && !caller::is_operator() {
+            let problem = "names the hold of a model call, which the gateway settles";
+            return Err(Error::wrong_state("hold_id", problem));
+        }
         match hold.is_for_sandbox && !caller::is_operator() {
             true => Err(of_sandbox()),
             false => Ok(hold),
         }
+    }
+
+    /// Locks a hold, whoever calls.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`].
+    pub fn lock_unchecked(session: &Session, hold_id: Uuid) -> Result<Self, Error> {
+        let hold = LOCK.with(|statement| {
+            let rows = statement.rows(session, &[hold_id.into()]);
+            rows.first().map(|row| Hold::read(hold_id, &row))
+        });
+        hold.ok_or_else(|| unknown(hold_id))
     }
 
     /// Whether the caller may lock the hold, which stays free: the agent that made it, `None` for
@@ -119,6 +133,7 @@ impl Hold {
                 .and_then(|JsonB(json)| Usage::from_json(&json).ok())
                 .unwrap_or_default(),
             is_for_sandbox: columns.required(),
+            is_for_gateway: columns.required(),
         }
     }
 

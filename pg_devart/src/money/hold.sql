@@ -2,12 +2,13 @@
 -- budgets, $4 their windows, $5 US dollars, $6 task, $7 agent, $8 attempt, $9 whether it lasts as
 -- long as the lease, $10 usage, $11 prices, $12 the service that was asked for, when this one
 -- stands in for it, $13 seconds to live, $14 idempotency key, $15 whether the call can go out at
--- once, $16 the most that it can come to, where that is more.
+-- once, $16 the most that it can come to, where that is more, $17 whether it is for a model call.
 with made as (
     insert into devart.holds
         (service_id, window_id, budget_ids, budget_window_ids, amount_usd, task_id, agent_id,
-         attempt, follows_lease, usage, prices, delegated_from, dispatched, most_usd, expires_at)
-    values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $15, $16,
+         attempt, follows_lease, usage, prices, delegated_from, dispatched, most_usd, for_gateway,
+         expires_at)
+    values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $15, $16, $17,
         clock_timestamp() + make_interval(secs => $13))
     returning id, expires_at
 ),

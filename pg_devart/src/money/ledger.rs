@@ -48,7 +48,8 @@ statement!(
         FLOAT8OID,
         TEXTOID,
         BOOLOID,
-        NUMERICOID
+        NUMERICOID,
+        BOOLOID
     ]
 );
 
@@ -109,6 +110,8 @@ pub struct NewHold<'a> {
     pub follows_lease: bool,
     /// Whether its call can go out at once.
     pub dispatched: bool,
+    /// For a model call, which the gateway settles.
+    pub for_gateway: bool,
     pub idempotency_key: Option<&'a str>,
 }
 
@@ -132,6 +135,7 @@ impl Place<'_> {
             hold.idempotency_key.map(str::to_owned).into(),
             hold.dispatched.into(),
             hold.most.map(usd::datum).into(),
+            hold.for_gateway.into(),
         ];
         HOLD.with(|statement| {
             let rows = statement.rows(session, &arguments);

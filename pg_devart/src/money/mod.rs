@@ -16,6 +16,7 @@ mod gate;
 mod hold;
 mod idempotency;
 mod ledger;
+mod model_call;
 mod payer;
 mod prices;
 mod release;

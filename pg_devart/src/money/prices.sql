@@ -1,10 +1,12 @@
 -- What the units of service $1 cost now, in US dollars each, as devart_core::price::Prices reads
 -- it; null when nothing has a price.
 select jsonb_object_agg(
-    p.unit, devart_private.price_json(p.usd_per_unit, p.above_units, p.usd_per_unit_above))
+    p.unit, devart_private.price_json(
+        p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
 from (
     select distinct on (v.unit)
-        v.unit, v.usd_per_unit, v.above_units, v.usd_per_unit_above, v.effective_to
+        v.unit, v.usd_per_unit, v.above_units, v.usd_per_unit_above, v.above_total_input,
+        v.effective_to
     from devart.service_prices v
     where v.service_id = $1 and v.effective_from <= clock_timestamp()
     order by v.unit, v.effective_from desc

@@ -11,7 +11,8 @@ from (
           and o.effective_from <= $2 and coalesce(o.effective_to > $2, true)
         union all
         select n.unit,
-            devart_private.price_json(n.usd_per_unit, n.above_units, n.usd_per_unit_above),
+            devart_private.price_json(
+                n.usd_per_unit, n.above_units, n.usd_per_unit_above, n.above_total_input),
             n.effective_from, false
         from devart.service_prices n
         where n.service_id = $1 and n.effective_from <= $2 and coalesce(n.effective_to > $2, true)

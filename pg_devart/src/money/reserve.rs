@@ -178,7 +178,7 @@ fn granted(ask: &Ask) -> Vec<(Uuid, Decimal)> {
 }
 
 /// In the order of granted.sql.
-fn granted_hold(row: &Row) -> (Uuid, Decimal) {
+pub fn granted_hold(row: &Row) -> (Uuid, Decimal) {
     let mut columns = RowReader::of(row);
     (columns.required(), usd::required(&mut columns))
 }
@@ -239,6 +239,7 @@ pub fn hold(ask: &Ask, admission: &Admission, terms: Terms) -> (Uuid, TimestampW
             ttl_seconds: terms.ttl_seconds,
             follows_lease: terms.follows_lease,
             dispatched: terms.dispatched,
+            for_gateway: ask.purpose == Purpose::ModelCall,
             idempotency_key: terms.idempotency_key,
         },
     )

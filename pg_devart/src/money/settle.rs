@@ -145,7 +145,11 @@ pub fn for_task(
     Ok((JsonB(answer), charged.expect("an amount is a number")))
 }
 
-fn settle_once(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
+/// Settles a locked hold, or answers as before.
+///
+/// # Errors
+/// Those of [`settle_charge`].
+pub fn settle_once(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
     match earlier_answer(session, hold, cost)? {
         Some(answer) => Ok(answer),
         None => settle(session, hold, cost),

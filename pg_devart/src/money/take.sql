@@ -20,6 +20,7 @@ where s.id = $1
       s.substitute_service_id is null
       and ($4 is null or not exists (
           select from devart.budgets b where b.scope = 'agent' and b.scope_id = $4))
+      and not exists (select from devart.budgets b where b.scope = 'total')
       and (($4 is null and $5 is null) or not exists (
           select from devart.budgets b where b.scope = any ('{task,run,user}')))
   ))

@@ -74,10 +74,24 @@ select devart_private.begin_task_lines(array(
     select t.id from devart.tasks t where t.parent_task_id is not null))
 where not exists (select from devart_private.task_lines);
 
+-- There is one total budget: its scope_id is the nil UUID, whatever was given.
+create or replace function devart_private.budgets_name_total()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.scope_id := '00000000-0000-0000-0000-000000000000';
+    return new;
+end
+$$;
+create or replace trigger budgets_before_total before insert or update of scope, scope_id
+    on devart.budgets
+    for each row when (new.scope = 'total') execute function devart_private.budgets_name_total();
+
 -- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
 -- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
 -- a limit by creating children. An agent that names no task works on those that it has in hand: the
--- budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+-- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
+-- always applies.
 create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -101,6 +115,7 @@ begin
         ),
         scopes (scope, scope_id) as (
             select 'agent'::devart.budget_scope, p_agent_id
+            union select 'total', '00000000-0000-0000-0000-000000000000'
             union select 'task', p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w

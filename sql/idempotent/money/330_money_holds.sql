@@ -100,6 +100,7 @@ begin
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
            h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
     from devart.holds h where h.id = any (p_ids);
+    perform devart_private.lose_model_calls(p_ids);
     perform devart_private.tell_of_windows(array(
         select distinct u from devart.holds h, unnest(h.window_id || h.budget_window_ids) u
         where h.id = any (p_ids) and h.amount_usd > 0), p_ids);
@@ -362,7 +363,8 @@ $$;
 -- The hold of a task that left its worker is over at once; expire_holds, and for whoever needs its
 -- money reserve_charge, do what follows. Not done here: a completion would have to lock the
 -- service's row, which others charge. What somebody has locked is left to them, since the caller
--- may have services locked: it is being settled, or ends in its time.
+-- may have services locked: it is being settled, or ends in its time. A model call outlives its
+-- worker: the gateway settles it.
 create or replace function devart_private.end_holds_of_task(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -372,6 +374,7 @@ begin
     where h.id = any (array(
         select o.id from devart.holds o
         where o.task_id = p_task_id and o.status = 'HELD' and o.expires_at > clock_timestamp()
+          and not o.for_gateway
         for no key update skip locked));
 end
 $$;

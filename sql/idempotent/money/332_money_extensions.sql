@@ -143,6 +143,7 @@ begin
     elsif p_more > greatest(room, 0) then
         code := 'budget_exceeded';
         reason := case scope when 'service' then 'budget exceeded'
+                  when 'total' then 'total budget exceeded'
                   else format('budget of the %s exceeded', scope) end;
     end if;
 end

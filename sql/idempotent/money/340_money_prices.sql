@@ -36,15 +36,19 @@ end
 $$;
 
 drop function if exists devart_private.keep_prices_of_holds(uuid, text);
+drop function if exists devart_private.price_json(numeric, numeric, numeric);
 
 -- What one of a unit costs, as devart_core::price::Prices reads it. No search_path of its own, so
 -- that it becomes part of the statements that call it, of which one is part of each reservation.
 create or replace function devart_private.price_json(
-    p_usd numeric, p_above_units numeric, p_usd_above numeric
+    p_usd numeric, p_above_units numeric, p_usd_above numeric, p_total_input boolean
 )
 returns jsonb language sql stable as $$
     select case
         when p_above_units is null then pg_catalog.to_jsonb(p_usd)
+        when p_total_input then pg_catalog.jsonb_build_object(
+            'usd', p_usd, 'above_units', p_above_units, 'usd_above', p_usd_above,
+            'total_input', true)
         else pg_catalog.jsonb_build_object(
             'usd', p_usd, 'above_units', p_above_units, 'usd_above', p_usd_above)
     end
@@ -62,7 +66,8 @@ begin
         price_id, service_id, unit, price, effective_from, effective_to, known_from, known_until
     ) values (
         old.id, old.service_id, old.unit,
-        devart_private.price_json(old.usd_per_unit, old.above_units, old.usd_per_unit_above),
+        devart_private.price_json(
+            old.usd_per_unit, old.above_units, old.usd_per_unit_above, old.above_total_input),
         old.effective_from, old.effective_to,
         coalesce(
             (select max(p.known_until) from devart_private.past_prices p
@@ -80,7 +85,8 @@ create or replace trigger service_prices_after_change
 -- Sets what a unit of a service costs from effective_from (US dollars, at most twelve decimals;
 -- null: now) until further notice. Holds that are already made keep the price that they were made
 -- with. above_units, usd_per_unit_above: in a call (one hold or settlement) that uses more than so
--- many, each of them costs that, which is not less; both or neither.
+-- many, each of them costs that, which is not less; both or neither. For a model, above_units is
+-- compared with the call's total input tokens, as providers do.
 -- Errors: P0002 no such service, 22023 effective_from is no sensible time or not after the price
 -- before it, unit or price is missing, or a price or threshold is no sensible number, one of the
 -- two is missing or not dearer, 23514 the unit's name, 42501 not an admin.
@@ -123,11 +129,12 @@ begin
       and coalesce(p.effective_to > v_from, true);
     insert into devart.service_prices as p (
         service_id, unit, usd_per_unit, effective_from, created_by, above_units,
-        usd_per_unit_above
+        usd_per_unit_above, above_total_input
     ) values (
         set_service_price.service_id, set_service_price.unit, set_service_price.usd_per_unit,
         v_from, devart.my_id(), set_service_price.above_units,
-        set_service_price.usd_per_unit_above
+        set_service_price.usd_per_unit_above,
+        exists (select from devart.models m where m.id = set_service_price.service_id)
     )
     returning p.* into v_price;
     return v_price;

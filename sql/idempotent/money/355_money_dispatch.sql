@@ -1,5 +1,45 @@
 -- The gate of an agent that works on a task: a refusal makes the task wait for budget.
 
+-- Makes a locked task wait after its reservation was refused, as dispatch_task describes.
+-- Returns the refusal, with task_status and approval_id if the task has left its agent.
+create or replace function devart_private.wait_for_budget(
+    p_task_id uuid, p_agent_id uuid, p_service_id uuid, p_usage jsonb, p_refusal jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_note text;
+begin
+    if p_refusal ->> 'code' in (
+           'price_unknown', 'no_estimate', 'stopped', 'paused', 'service_deferred')
+       or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent' then
+        return p_refusal;
+    end if;
+    v_note := devart_private.note_on_call(
+        p_task_id, p_service_id, (p_refusal ->> 'needed_usd')::numeric);
+    if v_note is not null then
+        return p_refusal || jsonb_build_object('reason', format(
+            '%s; people were asked and sent it back: %s', p_refusal ->> 'reason', v_note));
+    end if;
+    if not devart_private.may_leave_another(p_agent_id) then
+        perform devart_private.offer_later(p_task_id, format(
+            'finds no money (%s), and its agent left as many tasks to wait as it may',
+            p_refusal ->> 'reason'));
+        return p_refusal || jsonb_build_object('task_status', (
+            select t.status from devart.tasks t where t.id = p_task_id));
+    end if;
+    -- People are asked for all of it again.
+    perform devart_private.release_grants(p_task_id);
+    return p_refusal || jsonb_build_object(
+        'task_status', 'AWAITING_APPROVAL',
+        'approval_id', devart_private.park_task(
+            p_task_id, p_agent_id,
+            p_refusal || jsonb_strip_nulls(jsonb_build_object(
+                'service_id', p_service_id, 'usage', p_usage)),
+            false));
+end
+$$;
+
 -- The gate before a call that costs money: reserves as reserve_charge does and answers the same.
 -- When a task's reserve is refused, the task becomes AWAITING_APPROVAL, with an approval of subject
 -- budget, instead of failing; the answer then has task_status and approval_id, and the caller's
@@ -31,7 +71,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_answer jsonb;
     v_agent_id uuid;
-    v_note text;
 begin
     select t.agent_id into v_agent_id from devart.tasks t
     where t.id = dispatch_task.task_id for no key update;
@@ -40,33 +79,11 @@ begin
         dispatch_task.task_id, dispatch_task.lease_token, dispatch_task.idempotency_key,
         dispatch_task.ttl, dispatch_task.dispatched);
     if (v_answer ->> 'admitted')::boolean or dispatch_task.task_id is null or not dispatch_task.ask
-       or v_answer ->> 'code' in (
-           'price_unknown', 'no_estimate', 'stopped', 'paused', 'service_deferred')
-       or v_answer ->> 'code' = 'too_much_held' and v_answer ->> 'scope' = 'agent' then
+    then
         return v_answer;
     end if;
-    v_note := devart_private.note_on_call(
-        dispatch_task.task_id, dispatch_task.service_id, (v_answer ->> 'needed_usd')::numeric);
-    if v_note is not null then
-        return v_answer || jsonb_build_object('reason', format(
-            '%s; people were asked and sent it back: %s', v_answer ->> 'reason', v_note));
-    end if;
-    if not devart_private.may_leave_another(v_agent_id) then
-        perform devart_private.offer_later(dispatch_task.task_id, format(
-            'finds no money (%s), and its agent left as many tasks to wait as it may',
-            v_answer ->> 'reason'));
-        return v_answer || jsonb_build_object('task_status', (
-            select t.status from devart.tasks t where t.id = dispatch_task.task_id));
-    end if;
-    -- People are asked for all of it again.
-    perform devart_private.release_grants(dispatch_task.task_id);
-    return v_answer || jsonb_build_object(
-        'task_status', 'AWAITING_APPROVAL',
-        'approval_id', devart_private.park_task(
-            dispatch_task.task_id, v_agent_id,
-            v_answer || jsonb_strip_nulls(jsonb_build_object(
-                'service_id', dispatch_task.service_id, 'usage', dispatch_task.usage)),
-            false));
+    return devart_private.wait_for_budget(
+        dispatch_task.task_id, v_agent_id, dispatch_task.service_id, dispatch_task.usage, v_answer);
 end
 $$;
 

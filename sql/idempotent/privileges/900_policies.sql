@@ -154,6 +154,17 @@ create policy service_prices_read on devart.service_prices for select to authent
 create policy service_prices_read_usable on devart.service_prices for select to devart_agent
     using (service_id in (select s.id from devart.service_registry s));
 
+-- models and their calls: changed by functions only
+create policy models_read on devart.models for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_catalog_read on devart.model_catalog for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_calls_read on devart.model_calls for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_calls_read_own on devart.model_calls for select to devart_agent
+    using (agent_id = (select devart.my_agent_id()) or devart.is_my_task(task_id));
+create policy model_calls_read_all on devart.model_calls for select to devart_grafana using (true);
+
 -- sums of the ledger, and what they are compared with
 create policy usage_days_read on devart.usage_days for select to authenticated
     using ((select devart.get_my_role()) is not null);

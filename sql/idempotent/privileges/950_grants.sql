@@ -322,6 +322,24 @@ grant execute on function
     devart_private.readiness(text[])
     to devart_realtime;
 
+-- Models and their calls
+grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
+grant select on devart.model_calls to authenticated, devart_agent;
+grant execute on function devart.add_model, devart.remove_model to authenticated;
+grant execute on function devart.model_call_bodies to authenticated, devart_agent;
+grant execute on function devart.gateway_token to devart_agent;
+
+-- The gateway begins and finishes calls for callers whose key it presents, and reads no table
+revoke all on all tables in schema devart, devart_private from devart_gateway;
+revoke all on all functions in schema devart, devart_private from devart_gateway;
+revoke all on schema devart, devart_private from devart_gateway;
+grant usage on schema devart_private to devart_gateway;
+grant execute on function
+    devart_private.begin_model_call, devart_private.renew_model_calls,
+    devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
+    devart_private.readiness(text[])
+    to devart_gateway;
+
 -- Grafana: the columns that dashboards/grafana shows, and those that the views it reads are made
 -- of. Nothing that people or agents wrote (titles, payloads, results, errors, details), no keys, no
 -- tokens.
@@ -350,3 +368,6 @@ grant select (id, name, description, status, budget_usd, period, time_zone, spen
     on devart.service_registry to devart_grafana;
 grant select (scope, scope_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;
+grant select (id, model_used, outcome, replayed, usage, cost_usd, first_byte_ms, duration_ms,
+              created_at)
+    on devart.model_calls to devart_grafana;

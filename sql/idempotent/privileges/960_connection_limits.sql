@@ -13,7 +13,7 @@ begin
                  when r.rolname = 'devart_grafana' then greatest(v_all / 10, 5)
                  else greatest(v_all / 4, 20) end as most
         from pg_roles r
-        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime')
+        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway')
                or r.rolname ^@ 'devart_bridge_')
           and r.rolconnlimit = -1
     loop

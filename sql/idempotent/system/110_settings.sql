@@ -95,6 +95,14 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'How long single charges are kept before daily sums replace them. They last at least as long '
      'as their task.',
      '{"type": "integer", "unit": "days", "minimum": 62, "maximum": 36500}'),
+    ('record_model_bodies', 'true',
+     'Whether requests and responses of model calls are stored. Without them a task that is '
+     'attempted again pays for its calls again.',
+     '{"type": "boolean"}'),
+    ('retention_days_model_bodies', '30',
+     'Requests and responses of model calls are deleted after this many days. The calls themselves '
+     'are kept for retention_days_tasks.',
+     '{"type": "integer", "unit": "days", "minimum": 1, "maximum": 36500}'),
     ('retention_days_vectors', '30',
      'How long the embeddings of replaced text are kept, so that restoring it costs nothing.',
      '{"type": "integer", "unit": "days", "minimum": 1, "maximum": 36500}'),

@@ -279,6 +279,7 @@ begin
     when 'tasks_forgotten' then return devart_private.forget_old_tasks(500);
     when 'runs_forgotten' then return devart_private.forget_old_runs(100);
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
+    when 'model_calls_forgotten' then return devart_private.forget_old_model_calls(1000);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
     when 'embedder_recalled' then return devart_private.recall_embedder();
     when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);
@@ -342,7 +343,8 @@ declare
         'titles_indexed', 'estimates_reckoned', 'charges_added_up', 'days_recounted',
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
-        'holds_forgotten', 'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
+        'holds_forgotten', 'model_calls_forgotten',
+        'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',

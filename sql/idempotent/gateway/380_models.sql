@@ -1,0 +1,222 @@
+-- Models: services with a provider and an upstream name, which the gateway can call.
+
+create or replace trigger models_audit after insert or update or delete on devart.models
+    for each row execute function devart_private.audit();
+
+-- Prices are US dollars per million tokens.
+create or replace view devart.model_status with (security_invoker = true) as
+select
+    m.id, s.name, m.provider, m.upstream, m.max_output_tokens, s.status, s.budget_usd, s.period,
+    s.spent_usd, s.held_usd, f.name as fallback, p.input_price, p.output_price,
+    p.cached_input_price, p.cache_write_price, m.created_at
+from devart.models m
+join devart.service_registry s on s.id = m.id
+left join devart.service_registry f on f.id = s.substitute_service_id
+cross join lateral (
+    select
+        max(n.price) filter (where n.unit = 'input_token') as input_price,
+        max(n.price) filter (where n.unit = 'output_token') as output_price,
+        max(n.price) filter (where n.unit = 'cached_input_token') as cached_input_price,
+        max(n.price) filter (where n.unit = 'cache_write_token') as cache_write_price
+    from (
+        select c.unit, trim_scale(c.usd_per_unit * 1e6) as price from devart.service_prices c
+        where c.service_id = m.id and c.effective_from <= clock_timestamp()
+          and coalesce(c.effective_to > clock_timestamp(), true)) n
+) p;
+
+-- The catalog's entry for a model, also under its name without a date or -latest. Without a
+-- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
+create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+returns devart.model_catalog language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select c from devart.model_catalog c
+    where c.model in (
+            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
+      and (c.provider = p_provider
+           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
+    order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
+    limit 1
+$$;
+
+-- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
+-- and, if p_reset, the catalog's for the rest, in place of all that it had.
+create or replace function devart_private.set_model_prices(
+    p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_price record;
+begin
+    for v_price in
+        select * from unnest(
+            array['input_token', 'output_token', 'cached_input_token', 'cache_write_token',
+                  'cache_write_1h_token', 'web_search'],
+            p_given,
+            array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
+                  p_entry.cache_write_price, p_entry.cache_write_1h_price,
+                  p_entry.web_search_price * 1000],
+            p_entry.tier_prices) as u (unit, given, listed, tier)
+    loop
+        if v_price.given is not null then
+            perform devart.set_service_price(p_id, v_price.unit, v_price.given * 1e-6);
+        elsif p_reset and v_price.tier > v_price.listed then
+            perform devart.set_service_price(
+                p_id, v_price.unit, v_price.listed * 1e-6, null, p_entry.tier_tokens,
+                v_price.tier * 1e-6);
+        elsif p_reset and v_price.listed is not null then
+            perform devart.set_service_price(p_id, v_price.unit, v_price.listed * 1e-6);
+        elsif p_reset then
+            perform devart.end_service_price(p.id) from devart.service_prices p
+            where p.service_id = p_id and p.unit = v_price.unit and p.effective_to is null;
+        end if;
+    end loop;
+end
+$$;
+
+-- Errors: 22023 a price is negative, too small to store, or a million dollars or more.
+create or replace function devart_private.check_model_prices(p_prices numeric[])
+returns void language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_fields constant text[] :=
+        array['input_price', 'output_price', 'cached_input_price', 'cache_write_price'];
+begin
+    for v_index in 1..4 loop
+        perform devart_private.check_amount(v_fields[v_index], p_prices[v_index], 1e6);
+        if p_prices[v_index] <> 0 and p_prices[v_index] < 0.000001 then
+            perform devart_private.refuse_argument(
+                v_fields[v_index], 'must be 0 or at least 0.000001 dollars per million tokens');
+        end if;
+    end loop;
+end
+$$;
+
+-- Errors: P0002 no model has this name.
+create or replace function devart_private.fallback_named(p_name text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := (
+        select m.id from devart.models m join devart.service_registry s on s.id = m.id
+        where s.name = p_name);
+begin
+    if v_id is null and p_name is not null then
+        perform devart_private.refuse_argument(
+            'fallback', format('names no model: %s. Add that model first', left(p_name, 200)),
+            'P0002');
+    end if;
+    return v_id;
+end
+$$;
+
+-- Adds a model, or changes the one with this name: then what is left out stays. Clients ask the
+-- gateway for `name`; it calls `upstream` (default: the name) at `provider`. Prices are US dollars
+-- per million tokens. Provider, prices and max_output_tokens default to devart.model_catalog.
+-- budget_usd resets each `period` (default: never). `fallback` names the model that is called when
+-- this one is over budget or its provider fails.
+-- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
+-- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
+create or replace function devart.add_model(
+    name text, provider text default null, upstream text default null,
+    input_price numeric default null, output_price numeric default null,
+    cached_input_price numeric default null, cache_write_price numeric default null,
+    max_output_tokens int default null, budget_usd numeric default null,
+    period devart.budget_period default null, fallback text default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_given numeric[] := array[
+        add_model.input_price, add_model.output_price, add_model.cached_input_price,
+        add_model.cache_write_price];
+    v_id uuid;
+    v_old devart.models;
+    v_provider text;
+    v_upstream text;
+    v_entry devart.model_catalog;
+    v_is_new boolean;
+    v_changes jsonb;
+begin
+    perform devart_private.require_admin('money');
+    if add_model.name is null then
+        perform devart_private.refuse_argument('name', 'must be given');
+    end if;
+    perform devart_private.check_length('name', add_model.name, 200);
+    perform devart_private.check_length('upstream', add_model.upstream, 200);
+    perform devart_private.check_length('provider', add_model.provider, 64);
+    perform devart_private.check_model_prices(v_given);
+    perform devart_private.check_amount('budget_usd', add_model.budget_usd, 1e12);
+    v_changes := jsonb_strip_nulls(jsonb_build_object(
+        'budget_usd', add_model.budget_usd, 'period', add_model.period,
+        'substitute_service_id', devart_private.fallback_named(add_model.fallback)));
+    if v_changes ->> 'substitute_service_id' = (
+        select s.id::text from devart.service_registry s where s.name = add_model.name) then
+        perform devart_private.refuse_argument('fallback', 'must be another model');
+    end if;
+
+    insert into devart.service_registry (name) values (add_model.name)
+    on conflict on constraint service_registry_name_key do nothing;
+    select s.id into v_id from devart.service_registry s where s.name = add_model.name;
+    select m.* into v_old from devart.models m where m.id = v_id;
+    v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
+    v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
+    v_entry := devart_private.catalog_entry(v_provider, v_upstream);
+    v_provider := coalesce(v_provider, v_entry.provider);
+    if v_provider is null then
+        perform devart_private.refuse_argument('provider', format(
+            'must be given: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
+            '%s --provider PROVIDER --input-price USD --output-price USD',
+            v_upstream, add_model.name));
+    end if;
+    v_is_new := (v_provider, v_upstream) is distinct from (v_old.provider, v_old.upstream);
+
+    if v_old.id is null and exists (
+        select from devart.service_registry s where s.id = v_id and s.status = 'DISABLED') then
+        v_changes := v_changes || '{"status": "ACTIVE"}';
+    end if;
+    if v_changes <> '{}' then
+        perform devart.update_service(v_id, v_changes);
+    end if;
+    insert into devart.models as m (id, provider, upstream, max_output_tokens)
+    values (v_id, v_provider, v_upstream, coalesce(
+        add_model.max_output_tokens,
+        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end))
+    on conflict (id) do update
+        set provider = excluded.provider, upstream = excluded.upstream,
+            max_output_tokens = excluded.max_output_tokens;
+    perform devart_private.set_model_prices(v_id, v_given, v_entry, v_is_new);
+    if not devart_private.has_prices(v_id, '{"input_token": 1, "output_token": 1}') then
+        perform devart_private.refuse_argument('input_price', format(
+            'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
+            'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
+            '(dollars per million tokens; 0 for a local model)',
+            v_upstream, v_provider, add_model.name));
+    end if;
+    return v_id;
+end
+$$;
+
+-- Removes a model from the gateway and from the fallbacks of other models. Its service is disabled
+-- and keeps its ledger; add_model enables it again.
+-- Errors: P0002 no such model, 42501 not an admin.
+create or replace function devart.remove_model(model_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_served uuid[] := array(
+        select s.id from devart.service_registry s join devart.models m on m.id = s.id
+        where s.substitute_service_id = remove_model.model_id order by s.id);
+begin
+    perform devart_private.require_admin('money');
+    perform devart_private.lock_services(v_served || remove_model.model_id, true);
+    delete from devart.models m where m.id = remove_model.model_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'model_id', format('names no model: %s', remove_model.model_id), 'P0002');
+    end if;
+    perform devart.update_service(u.id, '{"substitute_service_id": null}')
+    from unnest(v_served) as u (id);
+    perform devart.update_service(remove_model.model_id, '{"status": "DISABLED"}');
+end
+$$;

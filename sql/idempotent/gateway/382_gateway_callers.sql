@@ -1,0 +1,85 @@
+-- Who calls the gateway: an agent with its key, or a task with a token that lasts as long as its
+-- lease. A token is derived from the lease, so nothing is stored and no sidecar holds a secret.
+
+create or replace function devart_private.gateway_token_secret(p_sealed_lease uuid)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select sha256('gateway'::bytea || k.secret || uuid_send(p_sealed_lease))
+        from devart_private.lease_key k);
+end
+$$;
+
+-- The key with which a task calls the gateway. It is valid until the lease ends, and for nothing
+-- else. Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
+create or replace function devart.gateway_token(task_id uuid, lease_token uuid)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_sealed uuid := devart_private.seal_lease_token(gateway_token.lease_token);
+    v_is_operator boolean := not devart_private.is_api_caller();
+begin
+    if not exists (
+        select from devart.tasks t
+        where t.id = gateway_token.task_id and t.lease_token = v_sealed
+          and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+    ) and (v_is_operator or devart.my_agent_id() is not null) then
+        perform devart_private.refuse_argument(
+            'lease_token', 'is not the current lease of the task', '55P03');
+    end if;
+    if not v_is_operator and not (
+        devart.is_my_task_in_progress(gateway_token.task_id) and exists (
+            select from devart.tasks t
+            where t.id = gateway_token.task_id and t.lease_token = v_sealed)
+    ) then
+        raise exception 'only the agent that works on the task may do this' using errcode = '42501';
+    end if;
+    return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
+        encode(devart_private.gateway_token_secret(v_sealed), 'hex'));
+end
+$$;
+
+-- Authenticates a task token (p_task_id and its secret) or an agent key (p_key_id and its SHA-256).
+-- All nulls if it is not valid now. Locks the task, which comes first in the lock order.
+create or replace function devart_private.gateway_caller(
+    p_task_id uuid, p_key_id text, p_secret bytea,
+    out agent_id uuid, out attempt int, out retry_count int
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_task_id is null then
+        select a.id into agent_id
+        from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
+        where k.key_id = p_key_id and devart.constant_time_equals(k.key_sha256, p_secret)
+          and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+          and a.status <> 'DEACTIVATED';
+        return;
+    end if;
+    select t.agent_id, t.attempt, t.retry_count into agent_id, attempt, retry_count
+    from devart.tasks t
+    where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+      and devart.constant_time_equals(devart_private.gateway_token_secret(t.lease_token), p_secret)
+    for no key update;
+end
+$$;
+
+-- The models that are not disabled, as an array; null if the caller's key is not valid.
+create or replace function devart_private.gateway_models(
+    p_task_id uuid, p_key_id text, p_secret bytea
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+        return null;
+    end if;
+    return (
+        select coalesce(jsonb_agg(jsonb_build_object(
+            'name', s.name, 'provider', m.provider, 'upstream', m.upstream,
+            'created_at', m.created_at) order by s.name), '[]')
+        from devart.models m join devart.service_registry s on s.id = m.id
+        where s.status <> 'DISABLED');
+end
+$$;

@@ -1,0 +1,130 @@
+-- Requests and responses of model calls: storing them without repeating messages, reading them, and
+-- their retention.
+
+-- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
+-- first to last, so calls that share some cannot deadlock.
+create or replace function devart_private.store_chain(
+    p_day date, p_owner_id uuid, p_digests uuid[], p_contents text[]
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_known int := cardinality(p_digests);
+begin
+    while v_known > 0 loop
+        perform from devart_private.model_messages m
+        where m.day = p_day and m.owner_id = p_owner_id and m.digest = p_digests[v_known];
+        exit when found;
+        v_known := v_known - 1;
+    end loop;
+    if v_known < cardinality(p_digests) then
+        insert into devart_private.model_messages (day, owner_id, digest, previous, content)
+        select p_day, p_owner_id, p_digests[v_known + u.n], p_digests[v_known + u.n - 1], u.content
+        from unnest(p_contents[v_known + 1:]) with ordinality as u (content, n)
+        on conflict do nothing;
+    end if;
+    return v_known;
+end
+$$;
+
+-- The parts of a chain, first to last, separated by commas.
+create or replace function devart_private.read_chain(p_day date, p_owner_id uuid, p_last uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive chain (previous, content, depth) as (
+        select p_last, null::text, 0
+        union all
+        select p.previous, p.content, c.depth + 1 from chain c
+        -- With a limit, so that each part is looked up by its key.
+        cross join lateral (
+            select m.previous, m.content from devart_private.model_messages m
+            where m.day = p_day and m.owner_id = p_owner_id and m.digest = c.previous limit 1) p
+    )
+    select string_agg(c.content, ',' order by c.depth desc) from chain c
+$$;
+
+-- The request and response of a model call, for a caller who may see the call; of a replayed call,
+-- those of the original. The response is in the route's non-streamed format. known_messages: how
+-- many of the request's first messages an earlier call had already. No row while the call runs, if
+-- record_model_bodies was off, or after retention_days_model_bodies.
+create or replace function devart.model_call_bodies(call_id uuid)
+returns table (request json, response json, known_messages int)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select
+        ('{' || concat_ws(',',
+            devart_private.read_chain(b.day, o.id, b.members),
+            case c.route when 'responses' then '"input":[' else '"messages":[' end
+                || devart_private.read_chain(b.day, o.id, b.messages) || ']'
+        ) || '}')::json,
+        b.response::json, b.known_messages
+    from devart.model_calls c
+    join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
+    cross join lateral coalesce(c.task_id, c.agent_id) as o (id)
+    where c.id = model_call_bodies.call_id
+      and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
+           or devart.is_my_task(c.task_id));
+end
+$$;
+
+-- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
+create or replace function devart_private.forget_bodies_of_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    with gone as (
+        delete from devart_private.model_bodies b
+        using devart.model_calls c
+        where c.task_id = any (array(select o.id from old_tasks o)) and b.call_id = c.id
+        returning b.day, c.task_id
+    )
+    delete from devart_private.model_messages m
+    where (m.day, m.owner_id) in (select g.day, g.task_id from gone g);
+    return null;
+end
+$$;
+
+create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_bodies_of_tasks();
+
+-- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
+-- messages, and of calls older than retention_days_tasks. Returns how many.
+create or replace function devart_private.forget_old_model_calls(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_calls_from timestamptz;
+    v_day date;
+    v_bodies int;
+    v_messages int := 0;
+    v_calls int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    v_calls_from := devart_private.retention_begin('retention_days_tasks');
+    v_day := (greatest(v_calls_from, devart_private.retention_begin('retention_days_model_bodies'),
+        'epoch') at time zone 'UTC')::date;
+    delete from devart_private.model_bodies b where b.call_id = any (array(
+        select o.call_id from devart_private.model_bodies o
+        where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
+        order by o.call_id limit p_limit));
+    get diagnostics v_bodies = row_count;
+    -- Only when no body refers to them any more.
+    if v_bodies < p_limit then
+        delete from devart_private.model_messages m where m.ctid = any (array(
+            select o.ctid from devart_private.model_messages o
+            where o.day < v_day order by o.day limit p_limit));
+        get diagnostics v_messages = row_count;
+    end if;
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
+        order by o.id limit p_limit));
+    get diagnostics v_calls = row_count;
+    return v_bodies + v_messages + v_calls;
+end
+$$;

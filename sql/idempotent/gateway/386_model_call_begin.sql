@@ -1,0 +1,222 @@
+-- Admitting a model call: replay it, hold money for it on the model or a fallback, or refuse it.
+-- The gateway calls begin_model_call; holding is native (pg_devart/src/money/model_call.rs).
+
+-- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
+-- received, unless the task has failed or ended since. Null if there is none.
+create or replace function devart_private.replay_model_call(p_call devart.model_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_original record;
+    v_id uuid;
+begin
+    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response
+    into v_original
+    from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
+    where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
+      and c.attempt < p_call.attempt and c.retry_count = p_call.retry_count
+      and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
+      and not exists (
+          select from devart.model_calls r
+          where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
+      and devart_private.is_same_life(p_call.task_id, c.created_at)
+    order by c.id limit 1;
+    if not found then
+        return null;
+    elsif v_original.outcome = 'running' then
+        return '{"verdict": "wait_for_response"}';
+    end if;
+    insert into devart.model_calls as c (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
+        duration_ms
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
+        p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
+        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0
+    )
+    returning c.id into v_id;
+    return jsonb_build_object(
+        'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
+        'response', v_original.response);
+end
+$$;
+
+-- Whether a refused call would be admitted if the open holds were released.
+create or replace function devart_private.only_holds_refuse(
+    p_call devart.model_calls, p_service_id uuid, p_refusal jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_refusal ->> 'code' = 'budget_exceeded'
+            or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent')
+        and not exists (
+            select from (
+                select s.hard_limit, s.budget_usd, s.spent_usd, s.window_end
+                from devart.service_registry s where s.id = p_service_id
+                union all
+                select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
+                where b.id = any (devart_private.budgets_of(p_call.agent_id, p_call.task_id))) l
+            where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
+                - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
+$$;
+
+-- The models to try after this one: its fallbacks, then the one that an approver chose for the task
+-- instead.
+create or replace function devart_private.fallbacks_of(p_service_id uuid, p_task_id uuid)
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select c.id from devart_private.substitute_chain(p_service_id) c
+        where c."position" > 0 order by c."position"
+    ) || array(
+        select t.service_id from devart.tasks t
+        where t.id = p_task_id and t.service_id <> p_service_id and exists (
+            select from devart.approvals a
+            where a.subject = 'budget' and a.subject_id = t.id and a.decision = 'substitute'
+              and a.detail ->> 'service_id' = p_service_id::text))
+$$;
+
+-- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
+-- for approval as with dispatch_task. p_has_unusable_fallback: a substitute has money that this
+-- call cannot use, so the task must not resume because of it.
+create or replace function devart_private.refuse_model_call(
+    p_call devart.model_calls, p_refusal jsonb, p_has_unusable_fallback boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answer jsonb := p_refusal || '{"verdict": "refused"}';
+begin
+    if v_answer ->> 'code' = 'service_deferred' then
+        return v_answer || (
+            select jsonb_build_object(
+                'reason', coalesce(s.deferred_reason, 'the provider asked to wait'),
+                'retry_after', ceil(extract(epoch from s.deferred_until - clock_timestamp())))
+            from devart.service_registry s where s.id = p_call.service_id);
+    elsif v_answer ->> 'code' not in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        return v_answer;
+    end if;
+    v_answer := v_answer || coalesce((
+        select jsonb_build_object('limit_usd', l.budget_usd, 'period', l.period) from (
+            select s.id, s.budget_usd, s.period from devart.service_registry s
+            union all
+            select b.id, b.budget_usd, b.period from devart.budgets b) l
+        where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
+    insert into devart.model_calls (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, cost_usd, error
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
+        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed, 'refused', 0,
+        v_answer ->> 'reason'
+    );
+    if p_call.task_id is null then
+        return v_answer;
+    end if;
+    v_answer := v_answer || devart_private.wait_for_budget(
+        p_call.task_id, p_call.agent_id, p_call.service_id, null, p_refusal - 'least_usd');
+    update devart_private.budget_waits w set only_people = true
+    where w.task_id = p_call.task_id and p_has_unusable_fallback;
+    return v_answer;
+end
+$$;
+
+-- Decides about a request to the gateway. The first three arguments are those of gateway_caller.
+-- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
+-- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
+-- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
+--
+-- Answers an object whose `verdict` is one of:
+--   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
+--   replay             call_id, model, response
+--   wait_for_holds     ask again soon; only if p_may_wait
+--   wait_for_response  an earlier attempt's identical call is still running: ask again soon
+--   refused            code, and for budgets what reserve_charge and dispatch_task answer
+create or replace function devart_private.begin_model_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
+    p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,
+    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_call devart.model_calls;
+    v_model record;
+    v_kind jsonb;
+    v_fallbacks uuid[];
+    v_answer jsonb;
+    v_refusal jsonb;
+    v_has_unusable_fallback boolean := false;
+begin
+    if v_caller.agent_id is null then
+        return '{"verdict": "refused", "code": "unauthenticated"}';
+    end if;
+    v_call.task_id := p_task_id;
+    v_call.attempt := v_caller.attempt;
+    v_call.retry_count := v_caller.retry_count;
+    v_call.agent_id := v_caller.agent_id;
+    v_call.model_asked := p_model;
+    v_call.route := p_route;
+    v_call.streamed := p_streamed;
+    v_call.request_digest := p_digest;
+    if v_call.attempt > 1 and p_failed = '{}' then
+        v_answer := devart_private.replay_model_call(v_call);
+        if v_answer is not null then
+            return v_answer;
+        end if;
+    end if;
+
+    select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
+    from devart.service_registry s join devart.models m on m.id = s.id where s.name = p_model;
+    if not found then
+        return '{"verdict": "refused", "code": "model_not_found"}';
+    end if;
+    v_call.service_id := v_model.id;
+    v_kind := p_kinds -> v_model.provider;
+    if v_kind is null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
+    end if;
+
+    loop
+        if (p_kinds -> v_model.provider) is distinct from v_kind then
+            v_has_unusable_fallback := true;
+        elsif v_model.id <> all (p_failed) then
+            v_answer := devart_private.reserve_model_call(
+                v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
+                p_input_unit, p_input_tokens, p_least_output,
+                least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+            exit when (v_answer ->> 'admitted')::boolean;
+            if p_may_wait and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
+                return '{"verdict": "wait_for_holds"}';
+            end if;
+            v_refusal := coalesce(v_refusal, v_answer);
+        end if;
+        v_fallbacks := coalesce(
+            v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
+        if v_fallbacks = '{}' or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown')
+            and p_failed = '{}' then
+            return case when p_failed = '{}'
+                then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
+                else '{"verdict": "refused", "code": "no_fallback"}' end;
+        end if;
+        select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
+        from devart.service_registry s join devart.models m on m.id = s.id
+        where s.id = v_fallbacks[1];
+    end loop;
+
+    insert into devart.model_calls (
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, request_digest, output_cap
+    ) values (
+        (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
+        v_call.agent_id, v_model.id, p_model, v_model.name, p_route, p_streamed, p_digest,
+        (v_answer ->> 'output_cap')::int
+    );
+    return v_answer || jsonb_build_object(
+        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_model.name,
+        'provider', v_model.provider, 'upstream', v_model.upstream);
+end
+$$;
