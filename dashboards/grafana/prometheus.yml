@@ -14,6 +14,9 @@ scrape_configs:
       - targets: ["127.0.0.1:8095"]
         labels:
           part: realtime
+      - targets: ["127.0.0.1:8100"]
+        labels:
+          part: gateway
       - targets: ["127.0.0.1:8090"]
         labels:
           part: rabbitmq

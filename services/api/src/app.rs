@@ -62,6 +62,8 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::holds::router())
         .merge(routes::prices::router())
         .merge(routes::budgets::router())
+        .merge(routes::gateway::router())
+        .merge(routes::model_calls::router())
         .merge(routes::marketplace::router())
         .merge(routes::analytics::router())
         .merge(routes::ledger::router())

@@ -47,6 +47,10 @@ pub struct Config {
     #[arg(long, env = "REALTIME_URL", default_value = "")]
     pub realtime_url: String,
 
+    /// Where agents reach devart-gateway, without `/v1`.
+    #[arg(long, env = "GATEWAY_URL", default_value = "")]
+    pub gateway_url: String,
+
     /// Where the runner of sandboxes answers, which their commands, logs and files go through. Empty:
     /// they cannot be had.
     #[arg(long, env = "API_SANDBOX_URL", default_value = "")]

@@ -39,6 +39,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "service accounts", description = "Accounts of scripts, and their keys"),
         (name = "sandboxes", description = "Where agents run what they do not trust"),
         (name = "services", description = "Services that cost money"),
+        (name = "models", description = "Models and their calls through the gateway"),
         (name = "analytics", description = "What work costs, has wasted and will cost"),
         (name = "approvals", description = "What waits for a person"),
         (name = "workflows", description = "Graphs of task templates, their runs and schedules"),

@@ -48,6 +48,8 @@ pub struct Shared {
     pub console: Console,
     /// None where there is no realtime of ours: Supabase has its own.
     pub realtime: Option<RealtimeDoor>,
+    /// Where agents reach the model gateway, without `/v1`.
+    pub gateway_url: Option<String>,
     /// None where no runner of sandboxes is set up.
     sandboxes: Option<SandboxDoor>,
     pub request_timeout: Duration,
@@ -88,6 +90,8 @@ impl AppState {
             config.connections.most_per_address(behind_proxy),
             descriptors - realtime.as_ref().map_or(0, |_| websockets),
         );
+        let gateway_url = config.gateway_url.trim().trim_end_matches('/');
+        let gateway_url = gateway_url.trim_end_matches("/v1");
         Ok(Self(Arc::new(Shared {
             pools: Pools::new(config)?,
             schema: SchemaGate::default(),
@@ -104,6 +108,7 @@ impl AppState {
             broker: BrokerDoor::new(&config.broker_secret, &config.broker_vhost),
             console: Console::new(config)?,
             realtime,
+            gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
             sandboxes: SandboxDoor::new(&config.sandbox_url, &config.sandbox_secret)?,
             request_timeout: config.request_timeout,
             waiting_room: Arc::default(),

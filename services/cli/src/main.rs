@@ -8,8 +8,8 @@ use clap::{Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
-    agent, approval, costs, github, knowledge, marketplace, migrate, outbox, sandbox, schedule,
-    service_account, settings, stop, telegram, token, user, why, workflow,
+    agent, approval, costs, github, knowledge, marketplace, migrate, model, outbox, sandbox,
+    schedule, service_account, settings, stop, telegram, token, user, why, workflow,
 };
 use devart_operator::names;
 use devart_operator::people::Role;
@@ -81,6 +81,9 @@ enum Command {
     /// Agents
     #[command(subcommand)]
     Agent(Agent),
+    /// Models that the gateway can call: add, list, remove
+    #[command(subcommand)]
+    Model(model::Model),
     /// Where agents run what they do not trust: list, request, run, logs, extend, stop
     #[command(subcommand)]
     Sandbox(sandbox::Sandbox),
@@ -235,6 +238,7 @@ async fn run(command: Command) -> Result<()> {
             print(agent::register(&name, &capabilities).await)
         }
         Command::User(command) => user::run(command).await,
+        Command::Model(command) => model::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,
         Command::ServiceAccount(command) => service_account::run(command).await,
         Command::Outbox(command) => outbox::run(command).await,

@@ -20,6 +20,7 @@ pub enum Alert {
     Outliers(Outliers),
     Sandbox(SandboxAlert),
     Runner(SilentRunner),
+    Unpriced(UnpricedUsage),
 }
 
 /// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
@@ -39,6 +40,7 @@ impl<'de> Deserialize<'de> for Alert {
                 serde_json::from_value(payload).map(Self::Sandbox)
             }
             Some("sandbox_runner_silent") => serde_json::from_value(payload).map(Self::Runner),
+            Some("usage_unpriced") => serde_json::from_value(payload).map(Self::Unpriced),
             _ => serde_json::from_value(payload).map(Self::Budget),
         }
         .map_err(de::Error::custom)
@@ -80,6 +82,13 @@ pub struct Starvation {
     pub capabilities: Vec<String>,
     #[serde(with = "time::serde::rfc3339")]
     pub since: OffsetDateTime,
+}
+
+/// A model call used something that has no price (sql/idempotent/gateway/388_model_call_finish.sql).
+#[derive(Debug, Clone, Deserialize)]
+pub struct UnpricedUsage {
+    pub service: String,
+    pub unit: String,
 }
 
 /// A run of a workflow has failed (sql/idempotent/workflows/407_run_ends.sql).
@@ -237,6 +246,7 @@ pub enum Scope {
     Task,
     Run,
     User,
+    Total,
 }
 
 impl Scope {
@@ -248,6 +258,7 @@ impl Scope {
             Self::Task => "task",
             Self::Run => "run",
             Self::User => "user",
+            Self::Total => "total",
         }
     }
 }

@@ -29,6 +29,12 @@ pub fn of(alert: &Alert) -> Text {
         Alert::Outliers(outliers) => of_outliers(outliers),
         Alert::Sandbox(sandbox) => of_sandbox(sandbox),
         Alert::Runner(runner) => of_silent_runner(runner),
+        Alert::Unpriced(usage) => Text::default()
+            .plain("⚠️ ")
+            .bold(&usage.service)
+            .plain(" has no price for ")
+            .code(&usage.unit)
+            .plain(", so its calls are only partly priced. Set a price for that unit."),
     }
 }
 
@@ -236,6 +242,7 @@ fn subject(alert: &BudgetAlert, sign: &str) -> Text {
     let text = Text::default().plain(sign);
     match (&alert.service, alert.scope) {
         (Some(name), Scope::Service) => text.bold(name),
+        (_, Scope::Total) => text.bold("The installation"),
         (_, scope) => text
             .plain(format!("The {} ", scope.name()))
             .code(&alert.scope_id.to_string()),

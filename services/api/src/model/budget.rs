@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::scalar::{Timestamp, Usd};
 use super::service::{BudgetPeriod, default_thresholds, utc, yes};
+use crate::error::{ApiError, ApiResult};
 
 /// What a budget limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
@@ -22,14 +23,16 @@ pub enum BudgetScope {
     Run,
     /// What the tasks that a person created and their descendants spend.
     User,
+    /// All spending, on every service. There is at most one.
+    Total,
 }
 
-/// A limit on an agent, a task, a workflow run or a person.
+/// A limit on an agent, a task, a workflow run, a person, or all spending.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Budget {
     pub id: Uuid,
     pub scope: BudgetScope,
-    /// The agent's, task's, run's or person's id.
+    /// The agent's, task's, run's or person's id; the nil UUID for the total.
     pub scope_id: Uuid,
     /// Of the agent or the run's workflow, the task's title, or a person's address. Null when it is
     /// gone, or a person whom you may not know.
@@ -55,7 +58,8 @@ pub struct Budget {
 #[serde(deny_unknown_fields)]
 pub struct NewBudget {
     pub scope: BudgetScope,
-    pub scope_id: Uuid,
+    /// Required, except for the scope `total`.
+    pub scope_id: Option<Uuid>,
     #[schema(minimum = 0)]
     pub budget_usd: Usd,
     #[serde(default)]
@@ -111,9 +115,18 @@ impl BudgetScope {
             Self::Task => "task",
             Self::Run => "run",
             Self::User => "user",
+            Self::Total => "total",
         }
     }
 }
 
-impl Validate for NewBudget {}
+impl Validate for NewBudget {
+    fn validate(&self) -> ApiResult<()> {
+        match self.scope_id.is_some() || self.scope == BudgetScope::Total {
+            true => Ok(()),
+            false => Err(ApiError::invalid("scope_id", "scope_id must be given")),
+        }
+    }
+}
+
 impl Validate for BudgetChanges {}

@@ -41,8 +41,8 @@ async fn list(
 
 /// Create a budget
 ///
-/// Admins only. Limits what an agent, a task, a workflow run or a person may spend, beside the
-/// budgets of services.
+/// Admins only. Limits what an agent, a task, a workflow run or a person may spend, or the
+/// total over all services, beside the budgets of services.
 #[utoipa::path(
     post, path = "/api/budgets", tag = "services", request_body = NewBudget,
     responses((status = 201, body = Budget), Problems),

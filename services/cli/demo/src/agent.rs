@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_operator::api::Api;
-use devart_stack::logs;
+use devart_stack::{gateway, logs};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::process::{Child, Command};
@@ -43,8 +43,9 @@ impl ExampleAgent {
             .env("DEVART_API_KEY", &agent.api_key)
             .env("DEVART_PREFETCH", "2")
             .env("RABBITMQ_URL", installation.get("RABBITMQ_URL")?)
-            // Of `.devart/env`, say: nobody is to pay for a model because of a demo.
-            .env_remove("OPENAI_BASE_URL")
+            // Whatever the environment says: the demo never calls a model that costs money.
+            .env("DEVART_MODEL", gateway::MOCK_MODEL)
+            .env_remove("DEVART_GATEWAY_URL")
             .envs(environment.iter().copied())
             // All of them are on this machine: no proxy of the environment is to be asked.
             .env("NO_PROXY", "127.0.0.1")

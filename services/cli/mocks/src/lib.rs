@@ -13,6 +13,7 @@ pub mod github;
 pub mod mail;
 mod markdown_v2;
 pub mod openai;
+pub mod provider;
 mod server;
 pub mod telegram;
 

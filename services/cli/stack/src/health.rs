@@ -13,7 +13,7 @@ use sqlx::{Connection, PgConnection};
 use crate::bridges::{BRIDGES, Bridge};
 use crate::ports::Ports;
 use crate::rabbitmq::{self, Login};
-use crate::{realtime, supervisor};
+use crate::{gateway, realtime, supervisor};
 
 /// How long one question may take.
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -56,6 +56,8 @@ pub async fn all(layout: &Layout) -> Result<Vec<PartHealth>> {
         let url = local_url(ports.of(realtime::PART)?);
         outcomes.push((realtime::PART, ready(&url).await));
     }
+    let url = local_url(ports.of(gateway::PART)?);
+    outcomes.push((gateway::PART, ready(&url).await));
     for it in &BRIDGES {
         outcomes.push((it.part, bridge(it, &installation, &ports).await));
     }

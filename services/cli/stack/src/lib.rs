@@ -11,6 +11,7 @@ pub mod bridges;
 pub mod cluster;
 pub mod commands;
 pub mod disk;
+pub mod gateway;
 pub mod health;
 mod lock;
 pub mod logs;

@@ -10,15 +10,22 @@ use anyhow::{Context, Result, bail};
 use devart_common::layout::Layout;
 
 use crate::bridges::BRIDGES;
-use crate::realtime;
+use crate::{gateway, realtime};
 
 /// Which logs there are, for the command's help.
 pub fn about() -> String {
     let bridges = BRIDGES.iter().map(|bridge| bridge.part);
-    let parts: Vec<&str> = ["api", "mail", "postgres", "rabbitmq", realtime::PART]
-        .into_iter()
-        .chain(bridges)
-        .collect();
+    let parts: Vec<&str> = [
+        "api",
+        "mail",
+        "postgres",
+        "rabbitmq",
+        realtime::PART,
+        gateway::PART,
+    ]
+    .into_iter()
+    .chain(bridges)
+    .collect();
     let parts = parts.join(", ");
     format!("Show the log of a part: {parts}, supervisor, setup")
 }

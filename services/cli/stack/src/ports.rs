@@ -12,9 +12,10 @@ use std::sync::atomic::{AtomicU16, Ordering};
 
 use anyhow::{Context, Result, bail};
 use devart_common::env_file;
-use devart_mocks::mail;
+use devart_mocks::{mail, provider};
 
 use crate::bridges::BRIDGES;
+use crate::gateway;
 use crate::rabbitmq::NodePorts;
 use crate::realtime;
 
@@ -58,6 +59,10 @@ const MAIL: Port = Port::new("DEVART_MAIL_PORT", "the stand-in for a mail server
 
 const REALTIME: Port = Port::new("DEVART_REALTIME_PORT", "realtime", 8095);
 
+const GATEWAY: Port = Port::new("DEVART_GATEWAY_PORT", "the model gateway", 8100);
+
+const MOCK_PROVIDER: Port = Port::new("DEVART_MOCK_PROVIDER_PORT", "the mock provider", 8101);
+
 /// The other parts with a port: all bridges, all stand-ins, and what came later, so that nobody's
 /// port changes.
 fn parts() -> Vec<(&'static str, Port)> {
@@ -78,7 +83,12 @@ fn parts() -> Vec<(&'static str, Port)> {
         };
         Some((stand_in.part, port))
     });
-    let others = [(mail::PART, MAIL), (realtime::PART, REALTIME)];
+    let others = [
+        (mail::PART, MAIL),
+        (realtime::PART, REALTIME),
+        (gateway::PART, GATEWAY),
+        (provider::PART, MOCK_PROVIDER),
+    ];
     bridges.chain(stand_ins).chain(others).collect()
 }
 

@@ -16,7 +16,7 @@ use devart_kit::auth;
 use crate::bridges::{BRIDGES, Bridge};
 use crate::cluster::OWNER;
 use crate::ports::Ports;
-use crate::{realtime, sandboxes};
+use crate::{gateway, realtime, sandboxes};
 
 /// Role the API logs in as.
 pub const API_ROLE: &str = "authenticator";
@@ -38,6 +38,8 @@ pub struct Secrets {
     pub bridge_passwords: BTreeMap<&'static str, String>,
     /// Password of realtime's login role.
     pub realtime_password: String,
+    /// Password of the gateway's login role.
+    pub gateway_password: String,
     /// Password of Grafana's login role.
     pub grafana_password: String,
     /// Password of the RabbitMQ user, which the bridge has and no agent.
@@ -94,6 +96,7 @@ impl Secrets {
                 .map(|bridge| (bridge.name, recorded_password(&bridge.database_url())))
                 .collect(),
             realtime_password: recorded_password(realtime::DATABASE_URL),
+            gateway_password: recorded_password(gateway::DATABASE_URL),
             grafana_password: recorded
                 .get("GRAFANA_POSTGRES_PASSWORD")
                 .cloned()
@@ -152,6 +155,13 @@ impl Secrets {
             let bind = format!("127.0.0.1:{}", ports.of(bridge.part)?);
             entries.push((bridge.bind(), bind));
         }
+        let gateway = format!("127.0.0.1:{}", ports.of(gateway::PART)?);
+        let login = database(ports, gateway::ROLE, &self.gateway_password);
+        entries.extend([
+            (gateway::DATABASE_URL.to_owned(), login),
+            (gateway::URL.to_owned(), format!("http://{gateway}")),
+            (gateway::BIND.to_owned(), gateway),
+        ]);
         let realtime = format!("127.0.0.1:{}", ports.of(realtime::PART)?);
         let database = database(ports, realtime::ROLE, &self.realtime_password);
         entries.extend([
@@ -220,7 +230,8 @@ fn database(ports: &Ports, user: &str, password: &str) -> String {
     )
 }
 
-/// What is nobody's to make up: lines that people added, and what they chose about bridges.
+/// What is nobody's to make up: lines that people added, and what they chose about bridges and
+/// providers.
 fn extra(
     chosen: &BTreeMap<String, String>,
     recorded: &BTreeMap<String, String>,
@@ -228,7 +239,7 @@ fn extra(
     let added = recorded.iter().filter(|(name, _)| !is_ours(name));
     let of_bridges = chosen.iter().filter(|(name, _)| {
         let mut settings = BRIDGES.iter().flat_map(Bridge::settings);
-        settings.any(|it| it == *name) && !is_ours(name)
+        (settings.any(|it| it == *name) || gateway::is_of_provider(name)) && !is_ours(name)
     });
     added
         .chain(of_bridges)
@@ -240,6 +251,7 @@ fn is_ours(name: &str) -> bool {
     let is_of_bridge = |bridge: &Bridge| name == bridge.database_url() || name == bridge.bind();
     [INSTALLATION, SOURCED].contains(&name)
         || [realtime::DATABASE_URL, realtime::URL, realtime::BIND].contains(&name)
+        || [gateway::DATABASE_URL, gateway::URL, gateway::BIND].contains(&name)
         || [
             sandboxes::URL,
             sandboxes::SECRET,
@@ -258,7 +270,7 @@ pub fn chosen(layout: &Layout) -> Result<BTreeMap<String, String>> {
 /// Whether every record may have a line of this name.
 fn is_recorded(name: &str) -> bool {
     let mut settings = BRIDGES.iter().flat_map(Bridge::settings);
-    is_ours(name) || settings.any(|it| it == name)
+    is_ours(name) || gateway::is_of_provider(name) || settings.any(|it| it == name)
 }
 
 fn recorded_admin(recorded: &BTreeMap<String, String>) -> Option<Admin> {
@@ -268,7 +280,7 @@ fn recorded_admin(recorded: &BTreeMap<String, String>) -> Option<Admin> {
     })
 }
 
-/// Our lines of the record, without those of bridges, realtime and sandboxes.
+/// Our lines of the record, without those of bridges, the gateway, realtime and sandboxes.
 const OURS: [&str; 17] = [
     "DATABASE_URL",
     "API_URL",

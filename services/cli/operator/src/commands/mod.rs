@@ -7,6 +7,7 @@ pub mod github;
 pub mod knowledge;
 pub mod marketplace;
 pub mod migrate;
+pub mod model;
 pub mod outbox;
 pub mod sandbox;
 pub mod schedule;

@@ -17,7 +17,7 @@ use crate::cluster::OWNER;
 use crate::health::WrongPassword;
 use crate::postgres::Choice;
 use crate::secrets::{API_ROLE, GRAFANA_ROLE, Secrets};
-use crate::{health, realtime, setup, supervisor};
+use crate::{gateway, health, realtime, setup, supervisor};
 use servers::Servers;
 
 /// What can be chosen about `devart up`.
@@ -66,6 +66,7 @@ pub async fn run(
     if realtime::is_part_of(layout)? {
         wait_for_service(layout, realtime::PART, ports.of(realtime::PART)?).await?;
     }
+    wait_for_service(layout, gateway::PART, ports.of(gateway::PART)?).await?;
     for bridge in &BRIDGES {
         wait_for_service(layout, bridge.part, ports.of(bridge.part)?).await?;
     }
@@ -165,6 +166,7 @@ async fn migrate_and_bootstrap(database_url: &str, secrets: &Secrets) -> Result<
     for topic in BRIDGES.iter().flat_map(|bridge| bridge.topics) {
         enable_topic(&mut connection, topic).await?;
     }
+    gateway::add_mock_model(&mut connection).await?;
     // Once for each that is chosen: later the account belongs to the person, who may have changed
     // its password.
     let admin = &secrets.admin;
@@ -185,6 +187,7 @@ fn logins(secrets: &Secrets) -> Vec<(String, &str)> {
     let mut logins = vec![
         (API_ROLE.to_owned(), secrets.api_password.as_str()),
         (GRAFANA_ROLE.to_owned(), secrets.grafana_password.as_str()),
+        (gateway::ROLE.to_owned(), secrets.gateway_password.as_str()),
         (
             realtime::ROLE.to_owned(),
             secrets.realtime_password.as_str(),

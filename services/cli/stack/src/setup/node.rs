@@ -34,10 +34,11 @@ const ARCHIVES: [(&str, &str, &str); 2] = [
 ];
 
 /// Folders whose npm packages tests and checks need.
-const OF_TESTS: [&str; 5] = [
+const OF_TESTS: [&str; 6] = [
     "dashboards/console",
     "dashboards/console/worker",
     "tests/console",
+    "tests/gateway/clients",
     "tests/github/bridge",
     "tests/supabase/js",
 ];

@@ -10,8 +10,8 @@ use devart_common::hash::file_sha256;
 use devart_common::layout::Layout;
 
 use crate::bridges::{BRIDGES, Bridge};
-use crate::realtime;
 use crate::secrets::Secrets;
+use crate::{gateway, realtime};
 
 /// All programs that the supervisor can run, itself included.
 pub fn names() -> Vec<String> {
@@ -30,7 +30,7 @@ fn needed(is_set: impl Fn(&str) -> bool) -> Vec<String> {
 }
 
 fn with(of_bridge: impl Fn(&Bridge) -> BTreeSet<String>) -> Vec<String> {
-    let own = ["devart", "devart-api", realtime::PROGRAM].map(str::to_owned);
+    let own = ["devart", "devart-api", realtime::PROGRAM, gateway::PROGRAM].map(str::to_owned);
     own.into_iter()
         .chain(BRIDGES.iter().flat_map(of_bridge))
         .collect()

@@ -11,6 +11,9 @@ use devart_common::run_as::run;
 
 use crate::shell::run_logged;
 
+/// What tests across parts need beyond the SDK's own requirements.
+const TEST_REQUIREMENTS: &str = "tests/gateway/clients/requirements.txt";
+
 /// Makes the environment, or brings it up to the SDK's requirements.
 pub fn ensure(
     layout: &Layout,
@@ -46,6 +49,11 @@ pub fn ensure(
             "{}{extras}",
             layout.repo.join("agents/sdk").display()
         ));
+    if with_tests {
+        install
+            .arg("--requirement")
+            .arg(layout.repo.join(TEST_REQUIREMENTS));
+    }
     run_logged(&mut install, log)
         .context("could not install the SDK's requirements; is there a network?")?;
     std::fs::write(&stamp_file, wanted).context("remembering what was installed")?;
@@ -74,9 +82,11 @@ fn same_base(have: &str, wanted: &str) -> bool {
 fn stamp(layout: &Layout, with_tests: bool) -> Result<String> {
     let version = run(Command::new("/usr/bin/python3").arg("--version"))?;
     let project = file_sha256(&layout.repo.join("agents/sdk/pyproject.toml"))?;
+    // Absent where only the programs and the SDK are installed.
+    let of_tests = file_sha256(&layout.repo.join(TEST_REQUIREMENTS)).unwrap_or_default();
     // An editable install points into the clone, so a moved clone needs a new one.
     Ok(format!(
-        "{}\n{}\n{project}\ntests {with_tests}\n",
+        "{}\n{}\n{project} {of_tests}\ntests {with_tests}\n",
         version.trim(),
         layout.repo.display()
     ))

@@ -1,8 +1,8 @@
 //! Which process of an installation is given which setting.
 //!
-//! A setting belongs to the API, to realtime, to bridges, to none of our services, or else to all of
-//! them (`RUST_LOG`, `OUTBOX_CONCURRENCY`). What belongs to somebody reaches nobody else, so that a
-//! process that is taken over gives away its own secrets only.
+//! A setting belongs to the API, to realtime, to the gateway, to bridges, to none of our services,
+//! or else to all of them (`RUST_LOG`, `OUTBOX_CONCURRENCY`). What belongs to somebody reaches
+//! nobody else, so that a process that is taken over gives away its own secrets only.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +10,7 @@ use anyhow::{Result, bail};
 use devart_common::layout::Layout;
 
 use crate::bridges::{BRIDGES, Bridge};
+use crate::gateway;
 use crate::ports::Ports;
 use crate::realtime;
 use crate::secrets::Secrets;
@@ -19,13 +20,14 @@ use crate::setup::embedding_model;
 pub type Settings = BTreeMap<String, String>;
 
 /// What the names of the API's settings begin with.
-const API: [&str; 6] = [
+const API: [&str; 7] = [
     "API_",
     "SUPABASE_",
     "GITHUB_WEBHOOK_SECRET",
     "SMTP_",
     "MAIL_",
     realtime::URL,
+    gateway::URL,
 ];
 
 /// The API's settings that say whose tokens count and which pages may call; realtime checks the same.
@@ -106,6 +108,15 @@ pub fn of_realtime(mut settings: Settings) -> Settings {
     settings
 }
 
+/// What the gateway is given: its own settings, the providers' keys, and the mock provider.
+pub fn of_gateway(mut settings: Settings, mock_url: String) -> Settings {
+    settings.retain(|name, _| {
+        gateway::owns(name) || gateway::SHARED.contains(&name.as_str()) || is_everybodys(name)
+    });
+    settings.insert(gateway::MOCK_URL.to_owned(), mock_url);
+    settings
+}
+
 /// What a bridge is given: its own settings, its login and address under the names that all
 /// bridges have.
 pub fn of_bridge(bridge: &Bridge, mut settings: Settings) -> Settings {
@@ -141,7 +152,8 @@ fn is_of_no_service(name: &str) -> bool {
 }
 
 fn is_everybodys(name: &str) -> bool {
-    let is_others = is_of_no_service(name) || name.starts_with(realtime::PREFIX);
+    let is_others =
+        is_of_no_service(name) || name.starts_with(realtime::PREFIX) || gateway::owns(name);
     !is_others && !is_apis(name) && !BRIDGES.iter().any(|bridge| bridge.owns(name))
 }
 
@@ -149,11 +161,13 @@ fn is_everybodys(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    const ALL: [&str; 18] = [
+    const ALL: [&str; 20] = [
         "ADMIN_PASSWORD",
+        "ANTHROPIC_API_KEY",
         "API_BROKER_SECRET",
         "API_DATABASE_URL",
         "DATABASE_URL",
+        "GATEWAY_PROVIDER_X_KEY",
         "GITHUB_APP_ID",
         "GITHUB_TOKEN",
         "GITHUB_WEBHOOK_SECRET",
@@ -241,6 +255,19 @@ mod tests {
                 "REALTIME_URL",
                 "SMTP_URL",
                 "SUPABASE_JWT_SECRET",
+            ]
+        );
+    }
+
+    #[test]
+    fn the_gateway_has_the_providers_keys_and_no_secret_of_the_api() {
+        assert_eq!(
+            names(&of_gateway(settings(), "http://mock".to_owned())),
+            [
+                "ANTHROPIC_API_KEY",
+                "GATEWAY_PROVIDER_MOCK_URL",
+                "GATEWAY_PROVIDER_X_KEY",
+                "OUTBOX_CONCURRENCY",
             ]
         );
     }

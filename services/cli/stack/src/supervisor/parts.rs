@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use devart_common::env_file;
 use devart_common::layout::Layout;
 use devart_common::run_as::ServerUser;
-use devart_mocks::mail;
+use devart_mocks::{mail, provider};
 use nix::sys::signal::Signal;
 
 use super::child::Part;
@@ -18,6 +18,7 @@ use super::migrated_file;
 use super::process::FORCE_PATIENCE;
 use crate::bridges::BRIDGES;
 use crate::cluster::{Cluster, ClusterOptions};
+use crate::gateway;
 use crate::ports::Ports;
 use crate::rabbitmq::{AgentLogins, RabbitMq, stop_port_mapper};
 use crate::realtime;
@@ -33,8 +34,9 @@ const SERVICE_PATIENCE: Duration = Duration::from_secs(30);
 /// How long all parts together may take to end, one after the other, and to be ended by force.
 pub fn stop_patience() -> Duration {
     let stand_ins = BRIDGES.iter().filter(|it| it.stand_in.is_some()).count();
-    // The API, realtime, the stand-in for a mail server and the demo's agent are no bridges.
-    let services = u32::try_from(4 + BRIDGES.len() + stand_ins).unwrap_or(u32::MAX);
+    // The API, realtime, the gateway, the mock provider, the mock mail server and the demo's agent
+    // are no bridges.
+    let services = u32::try_from(6 + BRIDGES.len() + stand_ins).unwrap_or(u32::MAX);
     let forced = FORCE_PATIENCE * (services + 2);
     POSTGRES_PATIENCE + RABBITMQ_PATIENCE + SERVICE_PATIENCE * services + forced
 }
@@ -65,6 +67,15 @@ pub fn all(layout: &Layout) -> Result<Vec<Part>> {
             settings,
         )?);
     }
+    let port = ports.of(provider::PART)?;
+    parts.push(stand_in(layout, provider::PART, provider::PART, port)?);
+    let of_gateway = environment::of_gateway(settings.clone(), format!("http://127.0.0.1:{port}"));
+    parts.push(service(
+        layout,
+        gateway::PART,
+        gateway::PROGRAM,
+        of_gateway,
+    )?);
     for bridge in &BRIDGES {
         let stand_in = bridge.stand_in(|name| secrets.is_set(name));
         let mut settings = environment::of_bridge(bridge, settings.clone());

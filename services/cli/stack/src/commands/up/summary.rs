@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::gateway;
 use crate::ports::Ports;
 use crate::secrets::Secrets;
 use devart_common::env_file;
@@ -20,6 +21,7 @@ fn quoted(path: &Path) -> String {
 /// Prints addresses, login, and where the rest is.
 pub fn print(layout: &Layout, ports: &Ports, secrets: &Secrets) {
     let api = ports.api;
+    let gateway = ports.of(gateway::PART).unwrap_or_default();
     say!(
         "
 devart is up.
@@ -27,6 +29,7 @@ devart is up.
   Console    http://127.0.0.1:{api}
   login      {}  password {}
   API        http://127.0.0.1:{api}/api    (documentation: http://127.0.0.1:{api}/api/docs)
+  Gateway    http://127.0.0.1:{gateway}/v1  model `mock` is a mock; add a real one: devart model add
   Postgres   127.0.0.1:{}  database devart  user devart
   RabbitMQ   127.0.0.1:{}  agents log in with their id and key
 

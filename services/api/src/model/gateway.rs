@@ -1,0 +1,140 @@
+//! Models, the price catalog, and the way to the gateway.
+
+use serde::{Deserialize, Serialize};
+use sqlx::FromRow;
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use super::Validate;
+use super::agent::check_name;
+use super::scalar::{Timestamp, Usd};
+use super::service::{BudgetPeriod, ServiceState};
+use crate::error::ApiResult;
+
+/// A service that the gateway can call. Prices are US dollars per million tokens.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct Model {
+    /// The id of its service.
+    pub id: Uuid,
+    /// What clients ask for.
+    pub name: String,
+    pub provider: String,
+    /// The provider's name for it.
+    pub upstream: String,
+    /// Null: unknown.
+    pub max_output_tokens: Option<i32>,
+    pub status: ServiceState,
+    /// Null: no limit.
+    pub budget_usd: Option<Usd>,
+    pub period: BudgetPeriod,
+    pub spent_usd: Usd,
+    pub held_usd: Usd,
+    /// The name of its fallback.
+    pub fallback: Option<String>,
+    pub input_price: Option<Usd>,
+    pub output_price: Option<Usd>,
+    pub cached_input_price: Option<Usd>,
+    pub cache_write_price: Option<Usd>,
+    pub created_at: Timestamp,
+}
+
+/// A model to add or change. Prices are US dollars per million tokens. What is left out stays as it
+/// is or, for a new model, comes from the catalog.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewModel {
+    #[schema(min_length = 1, max_length = 200)]
+    pub name: String,
+    /// The name of one of the gateway's providers.
+    pub provider: Option<String>,
+    /// The provider's name for the model. Default: `name`.
+    pub upstream: Option<String>,
+    #[schema(minimum = 0)]
+    pub input_price: Option<Usd>,
+    #[schema(minimum = 0)]
+    pub output_price: Option<Usd>,
+    #[schema(minimum = 0)]
+    pub cached_input_price: Option<Usd>,
+    #[schema(minimum = 0)]
+    pub cache_write_price: Option<Usd>,
+    #[schema(minimum = 1)]
+    pub max_output_tokens: Option<i32>,
+    #[schema(minimum = 0)]
+    pub budget_usd: Option<Usd>,
+    pub period: Option<BudgetPeriod>,
+    /// The name of the model to call when this one is over budget or its provider fails.
+    pub fallback: Option<String>,
+}
+
+/// Which models to list, newest first.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ModelFilter {
+    #[param(minimum = 1, maximum = 200, default = 50)]
+    pub limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    pub cursor: Option<Uuid>,
+}
+
+/// A model's list prices, in US dollars per million tokens.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct CatalogEntry {
+    pub provider: String,
+    pub model: String,
+    pub input_price: Usd,
+    pub output_price: Usd,
+    pub cached_input_price: Option<Usd>,
+    pub cache_write_price: Option<Usd>,
+    pub max_output_tokens: Option<i32>,
+    /// The day on which the catalog was generated.
+    #[schema(format = Date)]
+    pub as_of: String,
+}
+
+/// Entries of the price catalog.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Catalog {
+    pub items: Vec<CatalogEntry>,
+}
+
+/// What to look for in the catalog.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct CatalogFilter {
+    /// A part of the model's name.
+    pub search: Option<String>,
+    #[param(minimum = 1, maximum = 200, default = 50)]
+    pub limit: Option<u32>,
+}
+
+/// Where the gateway is.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct GatewayAddress {
+    /// Without `/v1`. Null: `GATEWAY_URL` is not set.
+    pub url: Option<String>,
+}
+
+/// The lease that a gateway token is for.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GatewayTokenRequest {
+    pub lease_token: Uuid,
+}
+
+/// The arguments of an OpenAI or Anthropic client whose calls belong to a task.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct GatewayAccess {
+    pub base_url: String,
+    /// Valid until the lease ends, and only at the gateway.
+    pub api_key: String,
+}
+
+impl Validate for NewModel {
+    fn validate(&self) -> ApiResult<()> {
+        check_name(&self.name)
+    }
+}
+
+impl Validate for GatewayTokenRequest {}

@@ -1,0 +1,111 @@
+//! The record of calls through the gateway.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use serde_json::value::RawValue;
+use sqlx::FromRow;
+use sqlx::types::Json;
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use super::scalar::{Timestamp, Usd};
+
+/// How a model call ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[sqlx(type_name = "text", rename_all = "snake_case")]
+pub enum ModelCallOutcome {
+    Running,
+    Succeeded,
+    /// The provider failed before any output. Nothing was charged.
+    ProviderError,
+    /// The provider's response was cut.
+    Interrupted,
+    /// The client left, and the call was ended.
+    Disconnected,
+    /// The gateway died. The hold is presumed spent.
+    Lost,
+    /// Over budget. The provider was not called.
+    Refused,
+}
+
+/// A call through the gateway.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ModelCall {
+    pub id: Uuid,
+    pub task_id: Option<Uuid>,
+    pub task_title: Option<String>,
+    pub attempt: Option<i32>,
+    pub agent_id: Uuid,
+    /// The agent's name.
+    pub agent: Option<String>,
+    /// `chat`, `responses`, `messages` or `embeddings`.
+    pub route: String,
+    pub model_asked: String,
+    pub model_used: String,
+    /// Of the model used.
+    pub service_id: Uuid,
+    pub streamed: bool,
+    pub outcome: ModelCallOutcome,
+    /// An earlier attempt's stored response was returned, for free.
+    pub replayed: bool,
+    pub replay_of: Option<Uuid>,
+    /// Disjoint units, such as `input_token`, `cached_input_token` and `output_token`.
+    #[schema(value_type = Option<std::collections::BTreeMap<String, u64>>)]
+    pub usage: Option<Value>,
+    /// Part of the output tokens.
+    pub reasoning_tokens: Option<i64>,
+    /// Null while it runs.
+    pub cost_usd: Option<Usd>,
+    /// The provider did not report its usage.
+    pub estimated: bool,
+    /// Some of the usage has no price.
+    pub partly_priced: bool,
+    pub output_cap: Option<i32>,
+    /// The reply ended at a cap that the gateway had set or lowered.
+    pub cut_by_cap: bool,
+    /// The provider's.
+    pub status_code: Option<i32>,
+    pub error: Option<String>,
+    pub first_byte_ms: Option<i32>,
+    pub duration_ms: Option<i32>,
+    pub created_at: Timestamp,
+}
+
+/// A model call with its request and response. They are null while it runs, for a refusal, and if
+/// they were not recorded or have been deleted.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ModelCallDetail {
+    #[serde(flatten)]
+    #[sqlx(flatten)]
+    pub call: ModelCall,
+    /// As the client sent it.
+    #[schema(value_type = Option<Value>)]
+    pub request: Option<Json<Box<RawValue>>>,
+    /// In the route's non-streamed format, also for a stream.
+    #[schema(value_type = Option<Value>)]
+    pub response: Option<Json<Box<RawValue>>>,
+    /// How many of the request's first messages an earlier call had already.
+    pub known_messages: i32,
+}
+
+/// Which model calls to list, newest first.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ModelCallFilter {
+    pub task_id: Option<Uuid>,
+    pub agent_id: Option<Uuid>,
+    /// The model that was used.
+    pub service_id: Option<Uuid>,
+    #[param(inline)]
+    pub outcome: Option<ModelCallOutcome>,
+    /// Begun at this time or later.
+    pub since: Option<Timestamp>,
+    /// Begun before this time.
+    pub until: Option<Timestamp>,
+    #[param(minimum = 1, maximum = 200, default = 50)]
+    pub limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    pub cursor: Option<Uuid>,
+}

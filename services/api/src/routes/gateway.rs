@@ -1,0 +1,131 @@
+//! Models, the price catalog, and the way to the gateway.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::auth::Session;
+use crate::data;
+use crate::data::page::{Limit, Page};
+use crate::error::{ApiError, ApiResult};
+use crate::http::body::{JsonBody, NoBody};
+use crate::http::change::Change;
+use crate::http::reply::Reply;
+use crate::http::url::{Id, UrlQuery};
+use crate::model::gateway::{
+    Catalog, CatalogFilter, GatewayAccess, GatewayAddress, GatewayTokenRequest, Model, ModelFilter,
+    NewModel,
+};
+use crate::openapi::Problems;
+use crate::state::AppState;
+
+pub fn router() -> OpenApiRouter<AppState> {
+    OpenApiRouter::new()
+        .routes(routes!(list, add))
+        .routes(routes!(remove))
+        .routes(routes!(catalog))
+        .routes(routes!(address))
+        .routes(routes!(access))
+}
+
+/// List models
+///
+/// Newest first.
+#[utoipa::path(
+    get, path = "/api/models", tag = "models", params(ModelFilter),
+    responses((status = 200, body = Page<Model>), Problems),
+)]
+async fn list(
+    session: Session,
+    UrlQuery(filter): UrlQuery<ModelFilter>,
+) -> ApiResult<Json<Page<Model>>> {
+    let limit = Limit::new(filter.limit)?;
+    let page = data::gateway::list(&mut *session.begin().await?, filter.cursor, limit).await?;
+    Ok(Json(page))
+}
+
+/// Add or change a model
+///
+/// Admins only. Provider and prices default to the catalog's; a model without a price is refused.
+#[utoipa::path(
+    post, path = "/api/models", tag = "models", request_body = NewModel,
+    responses((status = 201, body = Model), Problems),
+)]
+async fn add(change: Change<NewModel>) -> ApiResult<Response> {
+    change
+        .run(async |db, model| Reply::created(&data::gateway::add(db, &model).await?))
+        .await
+}
+
+/// Remove a model
+///
+/// Admins only. Its service is disabled and keeps its ledger.
+#[utoipa::path(
+    delete, path = "/api/models/{id}", tag = "models", params(("id" = Uuid, Path)),
+    responses((status = 204), Problems),
+)]
+async fn remove(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| {
+            data::gateway::remove(db, id).await?;
+            Ok(Reply::no_content())
+        })
+        .await
+}
+
+/// Search the price catalog
+///
+/// List prices from the genai-prices project. Models of OpenAI and Anthropic come first.
+#[utoipa::path(
+    get, path = "/api/model-catalog", tag = "models", params(CatalogFilter),
+    responses((status = 200, body = Catalog), Problems),
+)]
+async fn catalog(
+    session: Session,
+    UrlQuery(filter): UrlQuery<CatalogFilter>,
+) -> ApiResult<Json<Catalog>> {
+    let (search, limit) = (filter.search.unwrap_or_default(), Limit::new(filter.limit)?);
+    let items = data::gateway::catalog(&mut *session.begin().await?, &search, limit).await?;
+    Ok(Json(Catalog { items }))
+}
+
+/// Get the gateway's address
+#[utoipa::path(
+    get, path = "/api/gateway", tag = "models",
+    responses((status = 200, body = GatewayAddress), Problems),
+)]
+async fn address(
+    State(state): State<AppState>,
+    session: Session,
+) -> ApiResult<Json<GatewayAddress>> {
+    data::gateway::check_session(&mut *session.begin().await?).await?;
+    let url = state.gateway_url.clone();
+    Ok(Json(GatewayAddress { url }))
+}
+
+/// Get a task's access to the gateway
+///
+/// The base URL and key for an OpenAI or Anthropic client. Calls with this key belong to the task,
+/// and it is valid as long as the lease.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/gateway", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = GatewayTokenRequest, responses((status = 200, body = GatewayAccess), Problems),
+)]
+async fn access(
+    State(state): State<AppState>,
+    Id(id): Id,
+    session: Session,
+    JsonBody(request): JsonBody<GatewayTokenRequest>,
+) -> ApiResult<Json<GatewayAccess>> {
+    let api_key =
+        data::gateway::token(&mut *session.begin().await?, id, request.lease_token).await?;
+    let url = state.gateway_url.as_ref().ok_or_else(|| {
+        let detail = "no model gateway is configured: set GATEWAY_URL for the API";
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_gateway", detail)
+    })?;
+    let base_url = format!("{url}/v1");
+    Ok(Json(GatewayAccess { base_url, api_key }))
+}

@@ -1,0 +1,49 @@
+//! The record of calls through the gateway.
+
+use axum::Json;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::auth::Session;
+use crate::data;
+use crate::data::page::{Limit, Page};
+use crate::error::{ApiError, ApiResult};
+use crate::http::url::{Id, UrlQuery};
+use crate::model::model_call::{ModelCall, ModelCallDetail, ModelCallFilter};
+use crate::openapi::Problems;
+use crate::state::AppState;
+
+pub fn router() -> OpenApiRouter<AppState> {
+    OpenApiRouter::new()
+        .routes(routes!(list))
+        .routes(routes!(get))
+}
+
+/// List model calls
+///
+/// Newest first. Agents see their own calls and those of their tasks.
+#[utoipa::path(
+    get, path = "/api/model-calls", tag = "models", params(ModelCallFilter),
+    responses((status = 200, body = Page<ModelCall>), Problems),
+)]
+async fn list(
+    session: Session,
+    UrlQuery(filter): UrlQuery<ModelCallFilter>,
+) -> ApiResult<Json<Page<ModelCall>>> {
+    let limit = Limit::new(filter.limit)?;
+    let page = data::model_calls::list(&mut *session.begin().await?, &filter, limit).await?;
+    Ok(Json(page))
+}
+
+/// Get a model call
+///
+/// With its request and response.
+#[utoipa::path(
+    get, path = "/api/model-calls/{id}", tag = "models", params(("id" = Uuid, Path)),
+    responses((status = 200, body = ModelCallDetail), Problems),
+)]
+async fn get(session: Session, Id(id): Id) -> ApiResult<Json<ModelCallDetail>> {
+    let call = data::model_calls::get(&mut *session.begin().await?, id).await?;
+    let missing = || ApiError::not_found(format!("there is no model call {id}"));
+    call.map(Json).ok_or_else(missing)
+}

@@ -1,0 +1,187 @@
+//! A mock model provider: OpenAI's and Anthropic's routes, streamed and not. It obeys the output cap
+//! and counts what it serves. A request can script its reply (`script.rs`).
+
+mod reply;
+mod script;
+
+use std::io;
+use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex};
+
+use anyhow::{Context, Result};
+use axum::body::{Body, Bytes};
+use axum::extract::{DefaultBodyLimit, State};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::serve::ListenerExt;
+use axum::{Json, Router};
+use futures::StreamExt;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+
+use crate::server::lock;
+use reply::{Format, Reply};
+use script::Script;
+
+/// Its name among the parts of an installation, and its log's.
+pub const PART: &str = "mock-provider";
+
+/// What it has served. A stream's output counts word by word, as it is sent.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Served {
+    pub calls: u64,
+    pub input_tokens: u64,
+    pub output_tokens: u64,
+}
+
+/// A request as it arrived.
+#[derive(Debug, Clone)]
+pub struct Received {
+    pub uri: Uri,
+    pub headers: HeaderMap,
+    pub body: Bytes,
+}
+
+#[derive(Default)]
+struct Log {
+    served: Served,
+    latest: Option<Received>,
+}
+
+type Shared = Arc<Mutex<Log>>;
+
+/// A running mock provider; it stops accepting when this is dropped.
+pub struct MockProvider {
+    /// Without `/v1`.
+    pub url: String,
+    log: Shared,
+    serving: JoinHandle<io::Result<()>>,
+}
+
+impl MockProvider {
+    /// Serves on this port of the loopback interface; 0: on a free one.
+    pub async fn start(port: u16) -> Result<Self> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
+        let listener = listener.with_context(|| format!("listening on port {port}"))?;
+        let (url, log) = (
+            format!("http://{}", listener.local_addr()?),
+            Shared::default(),
+        );
+        let served = async |State(log): State<Shared>| Json(lock(&log).served);
+        let router = Router::new()
+            .route("/served", get(served))
+            .route("/v1/{*route}", post(respond))
+            .layer(DefaultBodyLimit::max(64 * 1024 * 1024))
+            .with_state(Arc::clone(&log));
+        let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
+        let serving = tokio::spawn(axum::serve(listener, router).into_future());
+        Ok(Self { url, log, serving })
+    }
+
+    pub fn served(&self) -> Served {
+        lock(&self.log).served
+    }
+
+    /// The latest request.
+    pub fn latest(&self) -> Option<Received> {
+        lock(&self.log).latest.clone()
+    }
+}
+
+impl Drop for MockProvider {
+    fn drop(&mut self) {
+        self.serving.abort();
+    }
+}
+
+/// Serves on this port until the process ends.
+pub async fn serve(port: u16) -> Result<()> {
+    let mut provider = MockProvider::start(port).await?;
+    say!(
+        "a mock model provider on {}: no model is behind it",
+        provider.url
+    );
+    Ok((&mut provider.serving).await??)
+}
+
+async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: Bytes) -> Response {
+    let request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    let input_tokens = body.len().div_ceil(4) as u64;
+    let (path, script) = (uri.path().to_owned(), Script::of(&request));
+    let failure = script.status.map(|status| failure(status, &headers));
+    lock(&log).latest = Some(Received { uri, headers, body });
+    if let Some(failure) = failure {
+        return failure;
+    }
+    let format = match path.as_str() {
+        "/v1/chat/completions" => Format::Chat,
+        "/v1/responses" => Format::Responses,
+        "/v1/messages" => Format::Messages,
+        "/v1/embeddings" => {
+            count(&log, 1, input_tokens, 0);
+            return Json(reply::embeddings(&request, input_tokens)).into_response();
+        }
+        "/v1/messages/count_tokens" => {
+            return Json(json!({"input_tokens": input_tokens})).into_response();
+        }
+        _ => return StatusCode::NOT_FOUND.into_response(),
+    };
+    let reply = Reply::to(&request, format, input_tokens, script);
+    count(&log, 1, input_tokens, 0);
+    if request["stream"] == true {
+        return stream(log, &reply);
+    }
+    count(&log, 0, 0, reply.output_tokens());
+    if !reply.script.delay.is_zero() {
+        tokio::time::sleep(reply.script.delay * reply.output_tokens() as u32).await;
+    }
+    Json(reply.whole()).into_response()
+}
+
+fn count(log: &Shared, calls: u64, input_tokens: u64, output_tokens: u64) {
+    let served = &mut lock(log).served;
+    served.calls += calls;
+    served.input_tokens += input_tokens;
+    served.output_tokens += output_tokens;
+}
+
+fn stream(log: Shared, reply: &Reply) -> Response {
+    let mut events: Vec<_> = reply.events().into_iter().map(Some).collect();
+    if reply.script.is_cut {
+        events.truncate(events.len() / 2);
+        events.push(None);
+    }
+    let delay = reply.script.delay;
+    let body = futures::stream::iter(events).then(move |event| {
+        let log = Arc::clone(&log);
+        async move {
+            let Some(event) = event else {
+                // The events before it are flushed first.
+                tokio::task::yield_now().await;
+                return Err(io::Error::other("the script cuts this stream"));
+            };
+            if event.has_word && !delay.is_zero() {
+                tokio::time::sleep(delay).await;
+            }
+            count(&log, 0, 0, event.has_word.into());
+            Ok(event.text)
+        }
+    });
+    let content_type = [(header::CONTENT_TYPE, "text/event-stream")];
+    (content_type, Body::from_stream(body)).into_response()
+}
+
+/// A 401 repeats the key, as some providers' do.
+fn failure(status: StatusCode, headers: &HeaderMap) -> Response {
+    let key = headers.get("x-api-key").or(headers.get("authorization"));
+    let message = match (status, key.and_then(|it| it.to_str().ok())) {
+        (StatusCode::UNAUTHORIZED, Some(key)) => format!("Incorrect API key provided: {key}"),
+        _ => format!("The mock provider was asked to answer {status}"),
+    };
+    let error = json!({"type": "error", "error": {"type": "mock_error", "message": message}});
+    let retry_after = (status == StatusCode::TOO_MANY_REQUESTS).then_some([("retry-after", "30")]);
+    (status, retry_after, Json(error)).into_response()
+}

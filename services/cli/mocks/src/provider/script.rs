@@ -1,0 +1,79 @@
+//! How a request scripts its reply: words such as `mock:tokens=50` in its last message or in the
+//! model's name.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use serde_json::Value;
+
+/// Keeps a scripted reply within memory.
+const MOST_TOKENS: u64 = 200_000;
+
+/// What a request asks of the mock.
+#[derive(Debug, Default)]
+pub struct Script {
+    /// `mock:say=TEXT`: the reply is the rest of the message.
+    pub say: Option<String>,
+    /// `mock:tokens=N`: the reply has so many words.
+    pub tokens: Option<u64>,
+    /// `mock:delay=MILLISECONDS` for each word.
+    pub delay: Duration,
+    /// `mock:status=CODE`: an error instead of a reply.
+    pub status: Option<StatusCode>,
+    /// `mock:cut`: a stream breaks halfway.
+    pub is_cut: bool,
+    /// `mock:no-usage`
+    pub omits_usage: bool,
+    /// `mock:cached=N`, `mock:cache-write=N`: so many of the input tokens.
+    pub cached: u64,
+    pub cache_write: u64,
+    /// `mock:searches=N`: uses of a server-side tool.
+    pub searches: u64,
+}
+
+impl Script {
+    pub fn of(request: &Value) -> Self {
+        let mut text = request["model"].as_str().unwrap_or_default().to_owned();
+        push_text(&mut text, last_message(request));
+        let (text, say) = match text.split_once("mock:say=") {
+            Some((before, say)) => (before, Some(say.to_owned())),
+            None => (text.as_str(), None),
+        };
+        let number = |name: &str| {
+            let (_, rest) = text.split_once(&format!("mock:{name}="))?;
+            rest.split(|it: char| !it.is_ascii_digit())
+                .next()?
+                .parse::<u64>()
+                .ok()
+        };
+        Self {
+            say,
+            tokens: number("tokens").map(|it| it.min(MOST_TOKENS)),
+            delay: Duration::from_millis(number("delay").unwrap_or(0).min(60_000)),
+            status: number("status").and_then(|it| u16::try_from(it).ok()?.try_into().ok()),
+            is_cut: text.contains("mock:cut"),
+            omits_usage: text.contains("mock:no-usage"),
+            cached: number("cached").unwrap_or(0),
+            cache_write: number("cache-write").unwrap_or(0),
+            searches: number("searches").unwrap_or(0).min(100),
+        }
+    }
+}
+
+/// The last item of the conversation, or the input if that is a text.
+pub fn last_message(request: &Value) -> &Value {
+    let conversation = request.get("messages").unwrap_or(&request["input"]);
+    let last = conversation.as_array().and_then(|it| it.last());
+    last.unwrap_or(conversation)
+}
+
+fn push_text(text: &mut String, part: &Value) {
+    match part {
+        Value::String(part) => text.extend([" ", part]),
+        Value::Array(parts) => parts.iter().for_each(|it| push_text(text, it)),
+        Value::Object(_) => ["content", "text"]
+            .iter()
+            .for_each(|it| push_text(text, &part[it])),
+        _ => (),
+    }
+}

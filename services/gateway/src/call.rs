@@ -1,0 +1,132 @@
+//! One request from start to end: admission, replay or refusal, and fallbacks.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use rust_decimal::Decimal;
+use tokio::sync::oneshot;
+use tokio_util::task::TaskTracker;
+use uuid::Uuid;
+
+use crate::credential::Credential;
+use crate::error::GatewayError;
+use crate::in_flight::InFlight;
+use crate::providers::Providers;
+use crate::relay::{self, Relayed};
+use crate::request::ModelRequest;
+use crate::settlement::Held;
+use crate::store::{Replay, Store, Verdict};
+use crate::{observe, wire};
+
+/// Between two requests for admission, doubling from the first to the last.
+const FIRST_PAUSE: Duration = Duration::from_millis(20);
+const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+
+/// What all calls share.
+pub struct Gateway {
+    pub store: Store,
+    pub providers: Providers,
+    pub in_flight: InFlight,
+    /// How long a call waits for the holds of others.
+    pub hold_wait: Duration,
+    /// Calls run here, so that they outlive their client's connection.
+    pub tasks: TaskTracker,
+}
+
+/// A request, and the parts of its head that are passed on.
+pub struct Call {
+    pub caller: Credential,
+    pub request: Arc<ModelRequest>,
+    pub query: Option<String>,
+    pub headers: HeaderMap,
+}
+
+/// Where the response goes. Closed when the client has disconnected.
+pub type Client = oneshot::Sender<Response>;
+
+impl Call {
+    /// Responds to the client, and returns when the call is settled.
+    pub async fn run(self, gateway: Arc<Gateway>, mut client: Client) {
+        let digest = self.caller.task_id.map(|_| self.request.digest());
+        let (mut failed, mut failure) = (Vec::new(), None);
+        let response = loop {
+            let admission = match self.admit(&gateway, digest, &failed, &client).await {
+                Ok(Verdict::Admitted(admission)) => admission,
+                Ok(Verdict::Replay(replay)) => break self.replay(replay),
+                Ok(Verdict::WaitForHolds | Verdict::WaitForResponse) => return,
+                Ok(Verdict::Refused(refusal)) => {
+                    break failure.unwrap_or_else(|| {
+                        let error = match refusal.code.as_str() {
+                            "unauthenticated" => self.caller.rejected(),
+                            _ => GatewayError::refused(&refusal, &self.request.model),
+                        };
+                        error.respond(self.request.route)
+                    });
+                }
+                Err(error) => {
+                    let error = GatewayError::database(&error);
+                    break failure.unwrap_or_else(|| error.respond(self.request.route));
+                }
+            };
+            failed.push(admission.service_id);
+            let held = Held::new(&gateway, &self.request, admission);
+            match relay::relay(&self, held, &mut client).await {
+                Relayed::Whole(response) => break response,
+                Relayed::Stream(response, stream) => {
+                    // If the client is gone, the stream finds its channel closed.
+                    let _ = client.send(response);
+                    return stream.pump().await;
+                }
+                Relayed::TryFallback(response) => failure = Some(response),
+                Relayed::Abandoned => return,
+            }
+        };
+        let _ = client.send(response);
+    }
+
+    /// Asks the database until it decides. A verdict to wait is returned only if the client has left.
+    async fn admit(
+        &self,
+        gateway: &Gateway,
+        digest: Option<Uuid>,
+        failed: &[Uuid],
+        client: &Client,
+    ) -> sqlx::Result<Verdict> {
+        let (store, mut pause) = (&gateway.store, FIRST_PAUSE);
+        let mut until = Instant::now() + gateway.hold_wait;
+        loop {
+            let may_wait = Instant::now() < until;
+            let begun = store.begin(&self.caller, &self.request, digest, failed, may_wait);
+            let verdict = begun.await?;
+            match verdict {
+                Verdict::WaitForHolds => (),
+                Verdict::WaitForResponse => until = Instant::now() + gateway.hold_wait,
+                _ => return Ok(verdict),
+            }
+            tokio::time::sleep(pause.mul_f64(rand::random_range(0.5..1.0))).await;
+            pause = LONGEST_PAUSE.min(pause * 2);
+            if client.is_closed() {
+                return Ok(verdict);
+            }
+        }
+    }
+
+    fn replay(&self, replay: Replay) -> Response {
+        let request = &self.request;
+        observe::count(&replay.model, request.route, "replayed");
+        let (content_type, body) = match request.streamed {
+            true => (
+                "text/event-stream",
+                wire::as_stream(request.route, &replay.response, request.wants_usage),
+            ),
+            false => ("application/json", replay.response),
+        };
+        let mut response = ([(header::CONTENT_TYPE, content_type)], body).into_response();
+        let headers = response.headers_mut();
+        headers.insert("x-devart-replayed", HeaderValue::from_static("true"));
+        relay::label(headers, replay.call_id, &replay.model, Some(Decimal::ZERO));
+        response
+    }
+}

@@ -1,0 +1,66 @@
+//! The gateway's settings, parsed once at start. Providers are in [`crate::providers`].
+
+use std::net::SocketAddr;
+
+use clap::{Parser, value_parser};
+use devart_kit::config::{PoolArgs, TelemetryArgs};
+use secrecy::SecretString;
+
+/// Serves OpenAI's and Anthropic's APIs, and meters each call against budgets.
+///
+/// Providers come from the environment: GATEWAY_PROVIDER_<NAME>_URL, _KEY and _KIND (openai or
+/// anthropic). OPENAI_API_KEY and ANTHROPIC_API_KEY alone give the providers openai and anthropic.
+#[derive(Debug, Clone, Parser)]
+#[command(name = "devart-gateway", version)]
+#[allow(rustdoc::invalid_html_tags)]
+pub struct Config {
+    /// Address and port to listen on.
+    #[arg(long, env = "GATEWAY_BIND", default_value = "127.0.0.1:8100")]
+    pub bind: SocketAddr,
+
+    /// Postgres, as the role `devart_gateway`.
+    #[arg(long, env = "GATEWAY_DATABASE_URL", hide_env_values = true)]
+    pub database_url: SecretString,
+
+    /// How long a call's hold lasts without renewal. If the gateway dies, its calls are presumed
+    /// spent after this.
+    #[arg(
+        long,
+        env = "GATEWAY_HOLD_SECONDS",
+        default_value_t = 60,
+        value_parser = value_parser!(u32).range(1..=600)
+    )]
+    pub hold_seconds: u32,
+
+    /// How long a call waits when only the holds of other calls keep it from its budget.
+    #[arg(
+        long,
+        env = "GATEWAY_WAIT_SECONDS",
+        default_value_t = 30,
+        value_parser = value_parser!(u64).range(..=3600)
+    )]
+    pub wait_seconds: u64,
+
+    /// How long a provider may send nothing before the call is ended.
+    #[arg(
+        long,
+        env = "GATEWAY_TIMEOUT_SECONDS",
+        default_value_t = 600,
+        value_parser = value_parser!(u64).range(1..=86400)
+    )]
+    pub timeout_seconds: u64,
+
+    /// Client connections at most; fewer if the process may not open so many files.
+    #[arg(long, env = "GATEWAY_MAX_CONNECTIONS", default_value_t = 4096)]
+    pub max_clients: usize,
+
+    /// A proxy for providers that are reached by HTTPS.
+    #[arg(long, env = "GATEWAY_PROXY_URL", hide_env_values = true)]
+    pub proxy_url: Option<SecretString>,
+
+    #[command(flatten)]
+    pub pool: PoolArgs,
+
+    #[command(flatten)]
+    pub telemetry: TelemetryArgs,
+}

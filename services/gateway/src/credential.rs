@@ -1,0 +1,64 @@
+//! The key that a client presents: an agent key, or a task token. The database checks it.
+
+use axum::http::{HeaderMap, header};
+use devart_core::api_key::{self, Holder};
+use uuid::Uuid;
+
+use crate::error::GatewayError;
+
+/// A well-formed key, as `devart_private.gateway_caller` takes it.
+pub struct Credential {
+    pub task_id: Option<Uuid>,
+    pub key_id: Option<String>,
+    pub secret: [u8; 32],
+}
+
+impl Credential {
+    /// Reads `Authorization: Bearer` or `x-api-key`. A client may send both, one of them a leftover
+    /// from its environment; a task token comes first.
+    pub fn of(headers: &HeaderMap) -> Result<Self, GatewayError> {
+        let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.trim());
+        let bearer = text(header::AUTHORIZATION.as_str())
+            .and_then(|value| value.split_once(' '))
+            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
+            .map(|(_, key)| key.trim());
+        let keys = || bearer.into_iter().chain(text("x-api-key"));
+        let credential = keys().find_map(Self::of_task_token);
+        credential
+            .or_else(|| keys().find_map(Self::of_agent_key))
+            .ok_or_else(|| {
+                GatewayError::invalid_key(
+                    "The API key must be a devart agent key (dva_...) or a task token from \
+                     sdk.gateway(task) (dvg_...), not a provider's key.",
+                )
+            })
+    }
+
+    fn of_task_token(text: &str) -> Option<Self> {
+        let (task_id, secret) = text.strip_prefix("dvg_")?.split_once('_')?;
+        Some(Self {
+            task_id: Some(task_id.parse().ok()?),
+            key_id: None,
+            secret: hex::decode(secret).ok()?.try_into().ok()?,
+        })
+    }
+
+    fn of_agent_key(text: &str) -> Option<Self> {
+        let parsed = api_key::parse(text).ok()?;
+        (parsed.holder == Holder::Agent).then(|| Self {
+            task_id: None,
+            key_id: Some(parsed.key_id),
+            secret: api_key::sha256(text),
+        })
+    }
+
+    /// The error for when the database does not accept it.
+    pub fn rejected(&self) -> GatewayError {
+        match self.task_id {
+            Some(task_id) => GatewayError::lease_ended(task_id),
+            None => GatewayError::invalid_key(
+                "The agent key is unknown, expired or revoked, or its agent is deactivated.",
+            ),
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! The gateway's own errors, in the format of the route that was called.
+
+use axum::Json;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::route::Route;
+use crate::store::Refusal;
+
+const OVER_BUDGET: &str = "over_budget";
+
+/// Why a request is not served.
+#[derive(Debug, Clone)]
+pub struct GatewayError {
+    pub status: StatusCode,
+    pub code: &'static str,
+    pub message: String,
+    /// Whether the same request may succeed soon.
+    is_transient: bool,
+    headers: Vec<(&'static str, String)>,
+}
+
+impl GatewayError {
+    pub fn new(status: StatusCode, code: &'static str, message: impl Into<String>) -> Self {
+        Self {
+            status,
+            code,
+            message: message.into(),
+            is_transient: false,
+            headers: Vec::new(),
+        }
+    }
+
+    pub fn transient(status: StatusCode, code: &'static str, message: impl Into<String>) -> Self {
+        Self {
+            is_transient: true,
+            ..Self::new(status, code, message)
+        }
+    }
+
+    pub fn invalid_request(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::BAD_REQUEST, "invalid_request", message)
+    }
+
+    pub fn invalid_key(message: &str) -> Self {
+        Self::new(StatusCode::UNAUTHORIZED, "invalid_api_key", message)
+    }
+
+    pub fn lease_ended(task_id: Uuid) -> Self {
+        let message = format!(
+            "The token for task {task_id} is not valid: its lease has ended. Get a new one with \
+             sdk.gateway(task) in each attempt."
+        );
+        Self::new(StatusCode::UNAUTHORIZED, "lease_ended", message)
+    }
+
+    pub fn unknown_model(model: &str) -> Self {
+        let message = format!("The model {model} does not exist. Add it: devart model add {model}");
+        Self::new(StatusCode::NOT_FOUND, "model_not_found", message)
+    }
+
+    pub fn unknown_provider(model: &str, provider: &str) -> Self {
+        let settings = match provider {
+            "openai" => "OPENAI_API_KEY".to_owned(),
+            "anthropic" => "ANTHROPIC_API_KEY".to_owned(),
+            _ => format!(
+                "GATEWAY_PROVIDER_{}_URL (and _KEY)",
+                provider.to_uppercase()
+            ),
+        };
+        let message = format!(
+            "The model {model} uses the provider {provider}, which the gateway does not have. Set \
+             {settings} and restart the gateway."
+        );
+        Self::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "provider_not_configured",
+            message,
+        )
+    }
+
+    pub fn unreachable(provider: &str, cause: &str) -> Self {
+        let message = format!("The provider {provider} did not answer: {cause}");
+        Self::transient(StatusCode::BAD_GATEWAY, "provider_unreachable", message)
+    }
+
+    /// Logs the error; the database's own words are not for clients.
+    pub fn database(error: &sqlx::Error) -> Self {
+        tracing::warn!(%error, "the database did not admit a call: {error}");
+        let message = "devart's database is unavailable. The provider was not called.";
+        Self::transient(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "database_unavailable",
+            message,
+        )
+    }
+
+    /// For a refusal by `begin_model_call` of a call to `model`.
+    pub fn refused(refusal: &Refusal, model: &str) -> Self {
+        let reason = &refusal.reason;
+        let forbidden = |code| {
+            let message = format!("The model {model} was not called: {reason}.");
+            Self::new(StatusCode::FORBIDDEN, code, message)
+        };
+        match refusal.code.as_str() {
+            "model_not_found" => Self::unknown_model(model),
+            "provider_not_configured" => Self::unknown_provider(model, reason),
+            "stopped" => forbidden("stopped"),
+            "paused" => forbidden("paused"),
+            "service_disabled" => forbidden("model_disabled"),
+            "price_unknown" => {
+                let message = format!(
+                    "The model {model} has no price. Set it in dollars per million tokens: devart \
+                     model add {model} --input-price USD --output-price USD"
+                );
+                Self::new(StatusCode::BAD_REQUEST, "price_unknown", message)
+            }
+            "service_deferred" => Self::rate_limited(refusal, model),
+            "too_much_held" if refusal.scope == "agent" => Self::rate_limited(refusal, model),
+            _ => Self::over_budget(refusal, model),
+        }
+    }
+
+    fn rate_limited(refusal: &Refusal, model: &str) -> Self {
+        let seconds = refusal.retry_after.unwrap_or(1).max(1);
+        let reason = &refusal.reason;
+        let message = format!("The model {model} is rate-limited: {reason}. Retry in {seconds} s.");
+        Self {
+            headers: vec![("retry-after", seconds.to_string())],
+            ..Self::transient(StatusCode::TOO_MANY_REQUESTS, "rate_limited", message)
+        }
+    }
+
+    fn over_budget(refusal: &Refusal, model: &str) -> Self {
+        let budget = match refusal.scope.as_str() {
+            "service" => format!("the budget of the model {model}"),
+            "total" => "the total budget".to_owned(),
+            scope => format!("the {scope}'s budget"),
+        };
+        let period = match refusal.period.as_deref() {
+            None | Some("none") => String::new(),
+            Some(period) => format!(" per {period}"),
+        };
+        let [limit, left, needed] = [refusal.limit_usd, refusal.remaining_usd, refusal.least_usd]
+            .map(|usd| usd.unwrap_or_default().normalize());
+        let next = match refusal.approval_id {
+            Some(_) => "The task waits for approval in the inbox.",
+            None => "Raise the budget or wait until it resets.",
+        };
+        let message = format!(
+            "Over budget: {budget} (${limit}{period}) has ${left} left, and this call needs at \
+             least ${needed} ({}). {next}",
+            refusal.reason
+        );
+        let headers = [
+            ("x-devart-task-status", refusal.task_status.clone()),
+            ("x-devart-approval-id", refusal.approval_id.map(Into::into)),
+        ];
+        let headers = headers.into_iter();
+        Self {
+            headers: headers.filter_map(|(name, it)| Some((name, it?))).collect(),
+            ..Self::new(StatusCode::PAYMENT_REQUIRED, OVER_BUDGET, message)
+        }
+    }
+
+    /// The body, in the route's format.
+    pub fn body(&self, route: Route) -> Value {
+        let message = &self.message;
+        if route.is_anthropic() {
+            let kind = match self.status.as_u16() {
+                401 => "authentication_error",
+                402 => "billing_error",
+                403 => "permission_error",
+                404 => "not_found_error",
+                413 => "request_too_large",
+                429 => "rate_limit_error",
+                500.. => "api_error",
+                _ => "invalid_request_error",
+            };
+            return json!({"type": "error", "error": {"type": kind, "message": message}});
+        }
+        let (kind, code) = match (self.code, self.status.as_u16()) {
+            (OVER_BUDGET, _) if route == Route::Responses => {
+                ("insufficient_quota", "insufficient_quota")
+            }
+            (OVER_BUDGET, _) => ("insufficient_quota", OVER_BUDGET),
+            (code, 429) => ("rate_limit_error", code),
+            (code, 500..) => ("server_error", code),
+            (code, _) => ("invalid_request_error", code),
+        };
+        json!({"error": {"message": message, "type": kind, "param": null, "code": code}})
+    }
+
+    /// The response, in the route's format.
+    pub fn respond(mut self, route: Route) -> Response {
+        metrics::counter!("devart_gateway_errors_total", "code" => self.code).increment(1);
+        // Clients of this route retry a 402, but not this.
+        if self.code == OVER_BUDGET && route == Route::Responses {
+            self.status = StatusCode::TOO_MANY_REQUESTS;
+        }
+        let mut response = (self.status, Json(self.body(route))).into_response();
+        let headers = response.headers_mut();
+        headers.insert("x-devart-error", HeaderValue::from_static(self.code));
+        if !self.is_transient {
+            headers.insert("x-should-retry", HeaderValue::from_static("false"));
+        }
+        for (name, value) in self.headers {
+            if let Ok(value) = HeaderValue::try_from(value) {
+                headers.insert(name, value);
+            }
+        }
+        response
+    }
+}

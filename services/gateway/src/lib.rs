@@ -1,0 +1,120 @@
+//! The model gateway: serves OpenAI's and Anthropic's APIs, and meters each call.
+//!
+//! ```text
+//! client ─► routes ─► call: begin (SQL) ─► relay: provider ─► client ─► finish (SQL)
+//! ```
+//!
+//! It keeps no state and decides nothing about money: `sql/idempotent/gateway` does. No transaction
+//! is open while a provider works.
+
+mod call;
+mod chain;
+pub mod config;
+mod credential;
+mod error;
+mod estimate;
+mod in_flight;
+mod observe;
+pub mod providers;
+mod relay;
+mod request;
+mod route;
+mod routes;
+mod settlement;
+mod sse;
+mod store;
+mod usage;
+mod wire;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use axum::response::IntoResponse;
+use devart_kit::connections::{self, Door, Places, Times};
+use devart_kit::endpoint::{self, ReadyCheck};
+use devart_kit::first_answer::FirstAnswer;
+use devart_kit::health::database_problem;
+use devart_kit::{db, descriptors};
+use metrics_exporter_prometheus::PrometheusHandle;
+use secrecy::ExposeSecret;
+use sqlx::PgPool;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::{AbortOnDropHandle, TaskTracker};
+
+use call::Gateway;
+use config::Config;
+use in_flight::InFlight;
+use providers::Providers;
+use store::Store;
+
+const TIMES: Times = Times {
+    handshake: Duration::from_secs(10),
+    head: Duration::from_secs(10),
+    idle: Duration::from_secs(75),
+    write: Duration::from_secs(60),
+};
+
+/// Serves until `shutdown`, then finishes the calls in flight. Does not need the database to be up.
+///
+/// # Errors
+/// When a setting is unusable, the address cannot be bound, or the schema of the database is older
+/// than this program.
+pub async fn serve(
+    config: Config,
+    providers: Providers,
+    metrics: PrometheusHandle,
+    shutdown: CancellationToken,
+) -> anyhow::Result<()> {
+    let url = config.database_url.expose_secret();
+    let options = db::connect_options(url, "devart-gateway", &config.pool)
+        .context("GATEWAY_DATABASE_URL is not a usable database URL")?;
+    let pool = db::lazy_pool(options, &config.pool);
+    let gateway = Arc::new(Gateway {
+        store: Store::new(pool.clone(), &providers, config.hold_seconds),
+        providers,
+        in_flight: InFlight::default(),
+        hold_wait: Duration::from_secs(config.wait_seconds),
+        tasks: TaskTracker::new(),
+    });
+    let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
+    let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
+    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+
+    let socket = TcpListener::bind(config.bind).await.with_context(|| {
+        let bind = config.bind;
+        format!("cannot listen on {bind}: is the port already taken?")
+    })?;
+    let (bind, providers) = (socket.local_addr()?, gateway.providers.names());
+    tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
+    let probes = endpoint::router(metrics, ready_check(pool, shutdown.clone()));
+    let door = Door {
+        router: probes.merge(routes::router(Arc::clone(&gateway))),
+        turned_away: routes::too_many_connections,
+        tls: None,
+        unreadable: IntoResponse::into_response,
+    };
+    // A call takes two descriptors: the client's and the provider's.
+    let (most, descriptors) = (config.max_clients, descriptors::raise_limit() / 2);
+    let places = Arc::new(Places::new(most, most, descriptors));
+    connections::serve(socket, door, places, TIMES, shutdown).await;
+
+    gateway.tasks.close();
+    gateway.tasks.wait().await;
+    tracing::info!("stopped");
+    first_answer.outcome().await?;
+    Ok(())
+}
+
+fn ready_check(pool: PgPool, shutdown: CancellationToken) -> ReadyCheck {
+    Arc::new(move || {
+        let (pool, shutdown) = (pool.clone(), shutdown.clone());
+        Box::pin(async move {
+            if shutdown.is_cancelled() {
+                return Some("it is stopping".to_owned());
+            }
+            database_problem(&pool).await.map(|it| it.to_string())
+        })
+    })
+}

@@ -1,0 +1,18 @@
+//! The `devart-gateway` process.
+
+use clap::Parser;
+use devart_gateway::config::Config;
+use devart_gateway::providers::Providers;
+use devart_kit::http_client::install_ring;
+use devart_kit::{memory, shutdown, telemetry};
+
+#[tokio::main]
+async fn main() -> anyhow::Result<()> {
+    memory::give_big_blocks_back();
+    install_ring();
+    let config = Config::parse();
+    telemetry::init_logs(&config.telemetry)?;
+    let metrics = telemetry::init_metrics()?;
+    let providers = Providers::from_environment(&config)?;
+    devart_gateway::serve(config, providers, metrics, shutdown::on_signal()?).await
+}

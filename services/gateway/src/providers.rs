@@ -1,0 +1,290 @@
+//! Providers: where calls go and with which key. They are configuration, never rows, so that no API
+//! user can send a key elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
+use std::time::Duration;
+
+use anyhow::{Context, anyhow, bail, ensure};
+use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use axum::http::{HeaderMap, HeaderValue};
+use devart_kit::http_client;
+use reqwest::{Client, Proxy, Response, Url};
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::Value;
+
+use crate::config::Config;
+use crate::route::Route;
+
+const PREFIX: &str = "GATEWAY_PROVIDER_";
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const ANTHROPIC_VERSION: &str = "2023-06-01";
+
+/// A shorter key is a placeholder, such as `none`, and would match ordinary words.
+const SHORTEST_SECRET: usize = 8;
+
+/// Providers that need only a key: the name, the variables of the vendor's own client, and the URL.
+const VENDORS: [(&str, &str, &str, &str); 2] = [
+    (
+        "OPENAI",
+        "OPENAI_API_KEY",
+        "OPENAI_BASE_URL",
+        "https://api.openai.com/v1",
+    ),
+    (
+        "ANTHROPIC",
+        "ANTHROPIC_API_KEY",
+        "ANTHROPIC_BASE_URL",
+        "https://api.anthropic.com",
+    ),
+];
+
+type Environment = BTreeMap<String, String>;
+
+/// Whose conventions a provider follows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    OpenAi,
+    Anthropic,
+}
+
+/// One provider.
+pub(crate) struct Provider {
+    pub name: String,
+    kind: Kind,
+    /// Up to and including the API version.
+    base: Url,
+    key: Option<SecretString>,
+    client: Client,
+}
+
+/// All providers, by name.
+pub struct Providers(BTreeMap<String, Provider>);
+
+impl Providers {
+    /// Reads the providers from the environment of this process.
+    ///
+    /// # Errors
+    /// When a provider's settings are incomplete or unusable. No key is repeated.
+    pub fn from_environment(config: &Config) -> anyhow::Result<Self> {
+        let variables = std::env::vars_os().filter_map(|(name, value)| {
+            Some((name.into_string().ok()?, value.to_str()?.trim().to_owned()))
+        });
+        Self::of(variables.filter(|it| !it.1.is_empty()).collect(), config)
+    }
+
+    fn of(mut environment: Environment, config: &Config) -> anyhow::Result<Self> {
+        add_vendors(&mut environment);
+        let mut names = BTreeSet::new();
+        for variable in environment.keys().filter_map(|it| it.strip_prefix(PREFIX)) {
+            match variable.rsplit_once('_') {
+                Some((name, "URL" | "KEY" | "KIND")) => names.insert(name),
+                _ => bail!("{PREFIX}{variable} is unknown: it must end in _URL, _KEY or _KIND"),
+            };
+        }
+        let providers = names.into_iter().map(|name| {
+            let provider = Provider::of(name, &environment, config)?;
+            Ok((provider.name.clone(), provider))
+        });
+        providers.collect::<anyhow::Result<_>>().map(Self)
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&Provider> {
+        self.0.get(name)
+    }
+
+    pub(crate) fn names(&self) -> String {
+        let names: Vec<&str> = self.0.keys().map(String::as_str).collect();
+        match names.is_empty() {
+            true => "none".to_owned(),
+            false => names.join(", "),
+        }
+    }
+
+    /// Each provider's kind, as `begin_model_call` takes them.
+    pub(crate) fn kinds(&self) -> Value {
+        let kind = |it: &Provider| (it.name.clone(), format!("{:?}", it.kind));
+        self.0.values().map(kind).collect()
+    }
+}
+
+/// Spells out the providers that a vendor's own variables give. A vendor's key goes to the vendor's
+/// base URL variable, if that is set, and never to a URL that was configured separately.
+fn add_vendors(environment: &mut Environment) {
+    for (name, key_variable, url_variable, default_url) in VENDORS {
+        let (key, url) = (format!("{PREFIX}{name}_KEY"), format!("{PREFIX}{name}_URL"));
+        if environment.contains_key(&url) {
+            continue;
+        }
+        // One of devart's own keys is there for a client of the gateway.
+        let is_vendors = |key: &&String| !key.starts_with("dva_") && !key.starts_with("dvg_");
+        if environment.contains_key(&key) {
+            environment.insert(url, default_url.to_owned());
+        } else if let Some(value) = environment.get(key_variable).filter(is_vendors).cloned() {
+            let base = environment.get(url_variable).cloned();
+            environment.insert(url, base.unwrap_or_else(|| default_url.to_owned()));
+            environment.insert(key, value);
+        }
+    }
+}
+
+impl Provider {
+    fn of(name: &str, environment: &Environment, config: &Config) -> anyhow::Result<Self> {
+        let setting = |what: &str| environment.get(&format!("{PREFIX}{name}_{what}"));
+        let kind = match setting("KIND").map(|it| it.to_lowercase()).as_deref() {
+            Some("anthropic") => Kind::Anthropic,
+            None if name == "ANTHROPIC" => Kind::Anthropic,
+            Some("openai") | None => Kind::OpenAi,
+            Some(_) => bail!("{PREFIX}{name}_KIND must be openai or anthropic"),
+        };
+        let url = setting("URL").with_context(|| format!("{PREFIX}{name}_URL is not set"))?;
+        let base = base_url(url, kind).with_context(|| {
+            format!("{PREFIX}{name}_URL must be a URL such as http://localhost:11434/v1")
+        })?;
+        let key = setting("KEY");
+        ensure!(
+            key.is_none_or(|key| key.bytes().all(|byte| byte.is_ascii_graphic())),
+            "{PREFIX}{name}_KEY has a space or a character that is not ASCII"
+        );
+        Ok(Self {
+            name: name.to_lowercase(),
+            kind,
+            client: client(&base, config)?,
+            base,
+            key: key.map(|key| key.as_str().into()),
+        })
+    }
+
+    /// Whether chat completions take the cap as `max_completion_tokens`. OpenAI's newer models refuse
+    /// `max_tokens`; other servers ignore anything else.
+    pub fn is_openai_itself(&self) -> bool {
+        let host = self.base.host_str().unwrap_or_default();
+        self.name == "openai" || host.ends_with(".openai.com") || host.ends_with(".azure.com")
+    }
+
+    /// Sends a request with this provider's key in place of the client's.
+    pub async fn post(
+        &self,
+        route: Route,
+        query: Option<&str>,
+        mut headers: HeaderMap,
+        body: Vec<u8>,
+    ) -> reqwest::Result<Response> {
+        let mut url = self.base.clone();
+        let base = self.base.path().trim_end_matches('/');
+        url.set_path(&format!("{base}{}", route.path()));
+        let queries: Vec<&str> = self.base.query().into_iter().chain(query).collect();
+        url.set_query(Some(queries.join("&").as_str()).filter(|it| !it.is_empty()));
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        let is_native = self.kind == Kind::Anthropic && route.is_anthropic();
+        if is_native {
+            let version = HeaderValue::from_static(ANTHROPIC_VERSION);
+            headers.entry("anthropic-version").or_insert(version);
+        }
+        if let Some(key) = self.key.as_ref().map(ExposeSecret::expose_secret) {
+            let (name, value) = match is_native {
+                true => ("x-api-key", key.to_owned()),
+                false => (AUTHORIZATION.as_str(), format!("Bearer {key}")),
+            };
+            let mut value = HeaderValue::try_from(value).expect("the key was checked at start");
+            value.set_sensitive(true);
+            headers.insert(name, value);
+        }
+        let request = self.client.post(url).headers(headers).body(body);
+        request.send().await
+    }
+
+    /// The text without this provider's key, which some providers repeat in their errors.
+    pub fn redact(&self, text: &str) -> String {
+        match self.key.as_ref().map(ExposeSecret::expose_secret) {
+            Some(key) if key.len() >= SHORTEST_SECRET => text.replace(key, "[redacted]"),
+            _ => text.to_owned(),
+        }
+    }
+}
+
+/// Why a request failed, without the URL, which may hold a secret.
+pub(crate) fn cause(error: reqwest::Error) -> String {
+    let error = error.without_url();
+    let mut cause: &dyn Error = &error;
+    while let Some(source) = cause.source() {
+        cause = source;
+    }
+    cause.to_string()
+}
+
+/// Anthropic's clients take the base URL without `/v1`, and users often leave it out for others.
+fn base_url(text: &str, kind: Kind) -> Option<Url> {
+    let mut url: Url = text.parse().ok()?;
+    let path = url.path().trim_end_matches('/').to_owned();
+    if path.is_empty() || (kind == Kind::Anthropic && !path.ends_with("/v1")) {
+        url.set_path(&format!("{path}/v1"));
+    }
+    matches!(url.scheme(), "http" | "https").then_some(url)
+}
+
+fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
+    let mut builder = http_client::toward(base.as_str())?
+        .connect_timeout(CONNECT_TIMEOUT)
+        .read_timeout(Duration::from_secs(config.timeout_seconds));
+    let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
+    if let Some(proxy) = proxy.filter(|it| !it.is_empty()) {
+        let proxy = Proxy::https(proxy).ok();
+        builder = builder.proxy(proxy.context("GATEWAY_PROXY_URL is not a usable URL")?);
+    }
+    let client = builder.build();
+    client.map_err(|error| anyhow!("cannot create an HTTP client: {}", cause(error)))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    fn providers(variables: &[(&str, &str)]) -> anyhow::Result<Providers> {
+        http_client::install_ring();
+        let config = Config::parse_from(["gateway", "--database-url", "postgres://"]);
+        let pair = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
+        Providers::of(variables.iter().map(pair).collect(), &config)
+    }
+
+    #[test]
+    fn a_vendors_key_is_enough_and_goes_where_its_own_client_would_send_it() {
+        let providers = providers(&[
+            ("ANTHROPIC_API_KEY", "a"),
+            ("OPENAI_API_KEY", "o"),
+            ("OPENAI_BASE_URL", "http://localhost:1/proxy"),
+            ("GATEWAY_PROVIDER_MY_OLLAMA_URL", "http://localhost:11434"),
+        ])
+        .expect("valid");
+        let base = |name| providers.get(name).expect(name).base.to_string();
+        assert_eq!(base("anthropic"), "https://api.anthropic.com/v1");
+        assert_eq!(base("openai"), "http://localhost:1/proxy");
+        assert_eq!(base("my_ollama"), "http://localhost:11434/v1");
+        assert_eq!(providers.kinds()["anthropic"], "Anthropic");
+    }
+
+    #[test]
+    fn a_key_for_the_gateway_itself_gives_no_provider() {
+        let providers = providers(&[("OPENAI_API_KEY", "dva_x")]).expect("valid");
+        assert_eq!(providers.names(), "none");
+    }
+
+    #[test]
+    fn a_wrong_setting_is_named_and_its_value_is_not() {
+        for (variable, named) in [
+            ("GATEWAY_PROVIDER_X_KEY", "GATEWAY_PROVIDER_X_URL"),
+            ("GATEWAY_PROVIDER_X_URL", "GATEWAY_PROVIDER_X_URL"),
+            ("GATEWAY_PROVIDER_X_KIND", "GATEWAY_PROVIDER_X_KIND"),
+            ("GATEWAY_PROVIDER_X_TOKEN", "GATEWAY_PROVIDER_X_TOKEN"),
+        ] {
+            let error = providers(&[(variable, "hunter2")]).err().expect("refused");
+            let error = format!("{error:#}");
+            assert!(
+                error.contains(named) && !error.contains("hunter2"),
+                "{error}"
+            );
+        }
+    }
+}

@@ -1,0 +1,269 @@
+//! Sending an admitted call to its provider, and turning what comes back into an outcome.
+
+mod stream;
+
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use rust_decimal::Decimal;
+use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+use crate::call::{Call, Client};
+use crate::error::GatewayError;
+use crate::providers::{self, Provider};
+use crate::route::Route;
+use crate::settlement::{DISCONNECTED, Ending, Held, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
+use crate::{estimate, wire};
+pub use stream::Stream;
+
+/// A response is held in memory, so a provider that never ends one is cut off.
+const LARGEST_RESPONSE: usize = 256 * 1024 * 1024;
+
+/// How long a 429 without Retry-After defers the model.
+const DEFAULT_DEFERRAL: Duration = Duration::from_secs(2);
+
+/// What the provider's headers begin with that reach the client.
+const PASSED_BACK: [&str; 7] = [
+    "content-type",
+    "request-id",
+    "x-request-id",
+    "retry-after",
+    "x-should-retry",
+    "x-ratelimit-",
+    "anthropic-ratelimit-",
+];
+
+/// What became of a call.
+pub enum Relayed {
+    /// It is settled.
+    Whole(Response),
+    /// The head of the response, and the stream that fills its body and settles the call.
+    Stream(Response, Box<Stream>),
+    /// The provider failed in a way that another might not. The hold is released.
+    TryFallback(Response),
+    /// The client left, and the call is settled from an estimate.
+    Abandoned,
+}
+
+pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed {
+    let gateway = held.gateway.clone();
+    let provider = gateway.providers.get(&held.admission.provider);
+    let provider = provider.expect("the database admits only the providers that it was told");
+    let unwanted = call.caller.task_id.map(|_| held.flight.unwanted.clone());
+    let received = tokio::select! {
+        received = receive(call, &mut held, provider) => received,
+        () = abandoned(client.closed(), unwanted.as_ref()) => {
+            let ending = held.billed(DISCONNECTED, &Value::Null, 0);
+            held.finish(ending).await;
+            return Relayed::Abandoned;
+        }
+    };
+    let route = call.request.route;
+    let (call_id, model) = (held.admission.call_id, held.admission.model.clone());
+    let (ending, mut response, try_fallback) = match received {
+        Received::Stream(upstream) => {
+            let mut headers = passed_back(upstream.headers());
+            label(&mut headers, call_id, &model, None);
+            let (body, stream) = Stream::open(held, upstream, unwanted);
+            return Relayed::Stream((headers, body).into_response(), Box::new(stream));
+        }
+        Received::Whole(whole) => whole.judge(&held, provider),
+        Received::Nothing(cause) => {
+            let error = GatewayError::unreachable(&provider.name, &cause);
+            let ending = Ending {
+                outcome: PROVIDER_ERROR,
+                error: Some(error.message.clone()),
+                ..Ending::default()
+            };
+            (ending, error.respond(route), true)
+        }
+        Received::Part(bytes, cause) => {
+            let error = GatewayError::unreachable(&provider.name, &cause);
+            let ending = Ending {
+                error: Some(error.message.clone()),
+                ..held.billed(INTERRUPTED, &Value::Null, estimate::tokens(bytes))
+            };
+            (ending, error.respond(route), false)
+        }
+    };
+    let cost = held.finish(ending).await;
+    label(response.headers_mut(), call_id, &model, cost);
+    match try_fallback {
+        true => Relayed::TryFallback(response),
+        false => Relayed::Whole(response),
+    }
+}
+
+/// Resolves when nobody needs the response any more. A task's call (`unwanted` is given) outlives
+/// its client, since the next attempt will be replayed from it.
+async fn abandoned(client_left: impl Future<Output = ()>, unwanted: Option<&CancellationToken>) {
+    client_left.await;
+    if let Some(unwanted) = unwanted {
+        unwanted.cancelled().await;
+    }
+}
+
+/// What a provider sent.
+enum Received {
+    Stream(reqwest::Response),
+    Whole(Whole),
+    /// No response, and why.
+    Nothing(String),
+    /// So many bytes of a reply that the provider has worked on, and why not more.
+    Part(usize, String),
+}
+
+async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received {
+    let (request, admission) = (&call.request, &held.admission);
+    let is_openai = provider.is_openai_itself();
+    let body = request.for_provider(&admission.upstream, admission.output_cap, is_openai);
+    let (query, headers) = (call.query.as_deref(), call.headers.clone());
+    let upstream = match provider.post(request.route, query, headers, body).await {
+        Ok(upstream) => upstream,
+        Err(error) if error.is_timeout() && !error.is_connect() => {
+            return Received::Part(0, providers::cause(error));
+        }
+        Err(error) => return Received::Nothing(providers::cause(error)),
+    };
+    let content_type = upstream.headers().get(CONTENT_TYPE);
+    let is_stream = content_type.is_some_and(|it| it.as_bytes().starts_with(b"text/event-stream"));
+    let is_success = upstream.status().is_success();
+    if is_stream && is_success {
+        return Received::Stream(upstream);
+    }
+    match Whole::read(upstream, || held.note_byte()).await {
+        Ok(whole) => Received::Whole(whole),
+        Err((bytes, cause)) if is_success => Received::Part(bytes, cause),
+        Err((_, cause)) => Received::Nothing(cause),
+    }
+}
+
+/// A response that is not streamed.
+pub struct Whole {
+    status: StatusCode,
+    headers: HeaderMap,
+    body: String,
+}
+
+impl Whole {
+    /// The error says how many bytes came, and why not more.
+    pub async fn read(
+        mut upstream: reqwest::Response,
+        mut on_chunk: impl FnMut(),
+    ) -> Result<Self, (usize, String)> {
+        let mut body = Vec::new();
+        loop {
+            match upstream.chunk().await {
+                Ok(Some(_)) if body.len() > LARGEST_RESPONSE => {
+                    return Err((body.len(), "its response is too large".to_owned()));
+                }
+                Ok(Some(chunk)) => body.extend_from_slice(&chunk),
+                Ok(None) => break,
+                Err(error) => return Err((body.len(), providers::cause(error))),
+            }
+            on_chunk();
+        }
+        Ok(Self {
+            status: upstream.status(),
+            headers: passed_back(upstream.headers()),
+            body: String::from_utf8(body)
+                .unwrap_or_else(|it| String::from_utf8_lossy(it.as_bytes()).into_owned()),
+        })
+    }
+
+    /// The ending, the client's response, and whether to try a fallback.
+    fn judge(self, held: &Held, provider: &Provider) -> (Ending, Response, bool) {
+        let parsed = wire::parse(&self.body);
+        let status_code = Some(self.status.as_u16());
+        // Some providers report an error with status 200.
+        let is_error = !parsed["error"].is_null() && parsed["usage"].is_null();
+        if self.status.is_success() && parsed.is_object() && !is_error {
+            let ending = Ending {
+                status_code,
+                response: Some(self.body.clone()),
+                ..held.billed(SUCCEEDED, &parsed, wire::output_tokens(&parsed))
+            };
+            return (ending, self.into_response(), false);
+        }
+        let failure = self.sanitized(held.request.route, provider);
+        let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
+        let ending = Ending {
+            outcome: PROVIDER_ERROR,
+            status_code,
+            error: Some(error_message(&failure.body)),
+            response: Some(failure.body.clone()),
+            defer_seconds: is_limited.then(|| failure.retry_after().as_secs_f64()),
+            ..Ending::default()
+        };
+        let try_fallback = is_limited || failure.status.is_server_error();
+        (ending, failure.into_response(), try_fallback)
+    }
+
+    /// Without the provider's key; and in the route's error format if it is not JSON, as a proxy's
+    /// error page is not.
+    pub fn sanitized(mut self, route: Route, provider: &Provider) -> Self {
+        self.body = provider.redact(&self.body);
+        if !wire::parse(&self.body).is_object() {
+            let excerpt: String = self.body.chars().take(200).collect();
+            let (name, status) = (&provider.name, self.status);
+            let message = format!("The provider {name} answered {status}: {}", excerpt.trim());
+            if !status.is_client_error() && !status.is_server_error() {
+                self.status = StatusCode::BAD_GATEWAY;
+            }
+            let error = GatewayError::new(self.status, "provider_error", message);
+            self.body = error.body(route).to_string();
+            let json = HeaderValue::from_static("application/json");
+            self.headers.insert(CONTENT_TYPE, json);
+        }
+        self
+    }
+
+    fn retry_after(&self) -> Duration {
+        let number = |name| self.headers.get(name)?.to_str().ok()?.parse::<f64>().ok();
+        let seconds = number("retry-after-ms").map(|it| it / 1000.0);
+        let seconds = seconds.or_else(|| number("retry-after"));
+        let given = seconds.and_then(|it| Duration::try_from_secs_f64(it).ok());
+        given.unwrap_or(DEFAULT_DEFERRAL)
+    }
+}
+
+impl IntoResponse for Whole {
+    fn into_response(self) -> Response {
+        (self.status, self.headers, Body::from(self.body)).into_response()
+    }
+}
+
+/// The message in a provider's error, or else all of it.
+fn error_message(json: &str) -> String {
+    let parsed = wire::parse(json);
+    let places = [&parsed["error"], &parsed["response"]["error"], &parsed];
+    let message = places.iter().find_map(|it| it["message"].as_str());
+    message.unwrap_or(json).to_owned()
+}
+
+fn passed_back(headers: &HeaderMap) -> HeaderMap {
+    let is_passed = |name: &str| PASSED_BACK.iter().any(|it| name.starts_with(it));
+    let passed = headers.iter().filter(|(name, _)| is_passed(name.as_str()));
+    passed
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
+}
+
+/// Adds devart's own headers.
+pub fn label(headers: &mut HeaderMap, call_id: Uuid, model: &str, cost_usd: Option<Decimal>) {
+    let cost_usd = cost_usd.map(|it| it.normalize().to_string());
+    for (name, value) in [
+        ("x-devart-call-id", Some(call_id.to_string())),
+        ("x-devart-model", Some(model.to_owned())),
+        ("x-devart-cost-usd", cost_usd),
+    ] {
+        if let Some(value) = value.and_then(|it| HeaderValue::try_from(it).ok()) {
+            headers.insert(name, value);
+        }
+    }
+}

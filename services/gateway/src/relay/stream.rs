@@ -1,0 +1,154 @@
+//! Passing a streamed response on, event by event, while assembling it.
+
+use std::io;
+use std::time::Duration;
+
+use axum::body::Body;
+use bytes::Bytes;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use super::{LARGEST_RESPONSE, abandoned, error_message};
+use crate::providers;
+use crate::settlement::{DISCONNECTED, Ending, Held, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
+use crate::sse::{self, Splitter};
+use crate::wire::{self, Event, Reply};
+
+/// How many chunks may wait for a slow client before the provider has to.
+const BUFFERED_CHUNKS: usize = 8;
+
+/// How long a provider may take to end its body after the last event.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Why a stream ended.
+enum End {
+    /// With its last event, which is not passed on yet.
+    Complete(Bytes),
+    /// With an error event, likewise.
+    Failed(Bytes),
+    Cut(String),
+    Abandoned,
+}
+
+/// A streamed response on its way from the provider to the client.
+pub struct Stream {
+    held: Held,
+    upstream: reqwest::Response,
+    client: mpsc::Sender<io::Result<Bytes>>,
+    unwanted: Option<CancellationToken>,
+    reply: Reply,
+}
+
+impl Stream {
+    /// The body of the client's response, and the stream that fills it.
+    pub(super) fn open(
+        held: Held,
+        upstream: reqwest::Response,
+        unwanted: Option<CancellationToken>,
+    ) -> (Body, Self) {
+        let (client, mut chunks) = mpsc::channel(BUFFERED_CHUNKS);
+        let body = futures::stream::poll_fn(move |context| chunks.poll_recv(context));
+        let stream = Self {
+            reply: Reply::new(held.request.route),
+            held,
+            upstream,
+            client,
+            unwanted,
+        };
+        (Body::from_stream(body), stream)
+    }
+
+    /// Passes the stream on and settles the call. The last event is held back until then: a client
+    /// that has the whole response finds the call in the ledger.
+    pub async fn pump(mut self) {
+        let (client, unwanted) = (self.client.clone(), self.unwanted.clone());
+        let end = tokio::select! {
+            end = self.read() => end,
+            () = abandoned(client.closed(), unwanted.as_ref()) => End::Abandoned,
+        };
+        let (held, mut upstream) = (self.held, Some(self.upstream));
+        if !matches!(end, End::Complete(_)) {
+            // Closing the connection is what stops the provider.
+            upstream = None;
+        }
+        let (tokens, response) = (self.reply.output.tokens(), self.reply.finish());
+        let billed = |outcome| held.billed(outcome, &wire::parse(&response), tokens);
+        let (mut ending, last) = match end {
+            End::Complete(event) => (billed(SUCCEEDED), Some(Ok(event))),
+            End::Abandoned => (billed(DISCONNECTED), None),
+            End::Cut(cause) => {
+                let mut ending = billed(INTERRUPTED);
+                ending.error = Some(format!("the provider's stream was cut: {cause}"));
+                (ending, Some(Err(io::Error::other(cause))))
+            }
+            End::Failed(event) => {
+                let provider = held.gateway.providers.get(&held.admission.provider);
+                let event = String::from_utf8_lossy(&event);
+                let event = provider.map(|it| it.redact(&event)).unwrap_or_default();
+                let mut ending = billed(INTERRUPTED);
+                if tokens == 0 && wire::parse(&response)["usage"]["total_tokens"].is_null() {
+                    ending = Ending::default();
+                    ending.outcome = PROVIDER_ERROR;
+                }
+                ending.error = Some(error_message(&sse::data(event.as_bytes())));
+                (ending, Some(Ok(event.into())))
+            }
+        };
+        ending.status_code = Some(200);
+        ending.response = Some(response);
+        held.finish(ending).await;
+        if let Some(last) = last {
+            let _ = client.send(last).await;
+        }
+        drop((client, self.client));
+        if let Some(mut upstream) = upstream {
+            // A connection that was read to its end is used again.
+            let _ = tokio::time::timeout(DRAIN_TIMEOUT, upstream.chunk()).await;
+        }
+    }
+
+    async fn read(&mut self) -> End {
+        let (mut splitter, mut bytes) = (Splitter::default(), 0);
+        loop {
+            let chunk = match self.upstream.chunk().await {
+                Ok(Some(chunk)) => chunk,
+                Ok(None) => return self.end_of_body(splitter.rest()),
+                Err(error) => return End::Cut(providers::cause(error)),
+            };
+            self.held.note_byte();
+            bytes += chunk.len();
+            if bytes > LARGEST_RESPONSE {
+                return End::Cut("it is too large".to_owned());
+            }
+            splitter.push(&chunk);
+            let (mut passed, mut end) = (Vec::new(), None);
+            while end.is_none()
+                && let Some(event) = splitter.next_event()
+            {
+                match self.reply.push(&sse::data(&event)) {
+                    Event::End => end = Some(End::Complete(event)),
+                    Event::Error => end = Some(End::Failed(event)),
+                    // The gateway asked for it; clients that did not expect a choice in each chunk.
+                    Event::OnlyUsage if !self.held.request.wants_usage => (),
+                    Event::OnlyUsage | Event::Other => passed.extend_from_slice(&event),
+                }
+            }
+            if !passed.is_empty() {
+                // A client that has left is for `abandoned` to judge.
+                let _ = self.client.send(Ok(passed.into())).await;
+            }
+            if let Some(end) = end {
+                return end;
+            }
+        }
+    }
+
+    fn end_of_body(&mut self, rest: Bytes) -> End {
+        match self.reply.push(&sse::data(&rest)) {
+            Event::End => End::Complete(rest),
+            Event::Error => End::Failed(rest),
+            _ if self.reply.is_whole() => End::Complete(rest),
+            _ => End::Cut("it ended before its last event".to_owned()),
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! A client's request. Only its top level is parsed: every member that the gateway does not change
+//! reaches the provider byte for byte.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use crate::chain::{self, Chain};
+use crate::error::GatewayError;
+use crate::estimate;
+use crate::route::Route;
+
+/// A call is refused if it cannot afford this many output tokens.
+const LEAST_OUTPUT: u32 = 1024;
+
+/// As long as a service's name can be.
+const LONGEST_MODEL: usize = 200;
+
+/// Members in which two requests may differ and still be identical for a replay.
+const NOT_IDENTIFYING: [&str; 8] = [
+    "stream",
+    "stream_options",
+    "metadata",
+    "user",
+    "prompt_cache_key",
+    "prompt_cache_retention",
+    "cache_control",
+    "safety_identifier",
+];
+
+/// Members that are large and rarely change between the calls of a conversation.
+const STABLE: [&str; 3] = ["tools", "system", "instructions"];
+
+/// A parsed request.
+#[derive(Debug)]
+pub struct ModelRequest {
+    pub route: Route,
+    pub model: String,
+    pub streamed: bool,
+    /// Whether the client itself asked for usage in a chat stream.
+    pub wants_usage: bool,
+    /// The client's output cap; 0 on routes without output.
+    pub cap: Option<u32>,
+    /// The lowest cap that is still useful.
+    pub least_output: u32,
+    pub choices: u32,
+    pub input_unit: &'static str,
+    pub input_tokens: u64,
+    body: String,
+    /// Where in the body each member's value is, in the client's order.
+    members: Vec<(String, Range<usize>)>,
+}
+
+impl ModelRequest {
+    pub fn parse(route: Route, body: Vec<u8>) -> Result<Self, GatewayError> {
+        let not_json = |problem: &dyn std::fmt::Display| {
+            GatewayError::invalid_request(format!("The body is not a JSON object: {problem}"))
+        };
+        let body = String::from_utf8(body).map_err(|_| not_json(&"it is not UTF-8"))?;
+        let mut request = Self {
+            route,
+            model: String::new(),
+            streamed: false,
+            wants_usage: false,
+            cap: Some(0),
+            least_output: 0,
+            choices: 1,
+            input_unit: estimate::input_unit(&body),
+            input_tokens: estimate::input_tokens(&body),
+            members: members(&body).map_err(|error| not_json(&error))?,
+            body,
+        };
+        request.read_model()?;
+        if !route.cap_members().is_empty() {
+            request.read_output()?;
+        }
+        Ok(request)
+    }
+
+    fn read_model(&mut self) -> Result<(), GatewayError> {
+        let model: Option<String> = self.member("model", "a string")?;
+        let is_name = |name: &String| {
+            (1..=LONGEST_MODEL).contains(&name.chars().count()) && !name.contains(char::is_control)
+        };
+        self.model = model.filter(is_name).ok_or_else(|| {
+            GatewayError::invalid_request("`model` must be the name of a model: devart model list")
+        })?;
+        Ok(())
+    }
+
+    fn read_output(&mut self) -> Result<(), GatewayError> {
+        if self.route == Route::Responses && self.value("background") == true {
+            return Err(GatewayError::invalid_request(
+                "`background` is not supported: the gateway could not meter the response.",
+            ));
+        }
+        self.streamed = self.member("stream", "true or false")?.unwrap_or(false);
+        self.wants_usage = self.value("stream_options")["include_usage"] == true;
+        self.cap = None;
+        for name in self.route.cap_members() {
+            self.cap = self.cap.into_iter().chain(self.count(name)?).min();
+        }
+        if self.route == Route::Chat {
+            self.choices = self.count("n")?.unwrap_or(1);
+        }
+        // Anthropic refuses a cap that is not above the thinking budget.
+        let thinking = self.value("thinking")["budget_tokens"].as_u64();
+        self.least_output = thinking.map_or(0, |it| clamp(it.saturating_add(1)));
+        self.least_output = self.least_output.max(LEAST_OUTPUT);
+        Ok(())
+    }
+
+    fn raw(&self, name: &str) -> Option<&str> {
+        self.all().find(|it| it.0 == name).map(|(_, raw)| raw)
+    }
+
+    fn all(&self) -> impl Iterator<Item = (&str, &str)> {
+        let members = self.members.iter();
+        members.map(|(name, at)| (name.as_str(), &self.body[at.clone()]))
+    }
+
+    fn value(&self, name: &str) -> Value {
+        let raw = self.raw(name).unwrap_or("null");
+        serde_json::from_str(raw).unwrap_or_default()
+    }
+
+    fn member<'a, T: Deserialize<'a>>(
+        &'a self,
+        name: &str,
+        expected: &str,
+    ) -> Result<Option<T>, GatewayError> {
+        serde_json::from_str(self.raw(name).unwrap_or("null"))
+            .map_err(|_| GatewayError::invalid_request(format!("`{name}` must be {expected}.")))
+    }
+
+    fn count(&self, name: &str) -> Result<Option<u32>, GatewayError> {
+        let count: Option<std::num::NonZeroU64> = self.member(name, "a positive integer")?;
+        Ok(count.map(|it| clamp(it.get())))
+    }
+
+    /// The body for the provider: with its name of the model, the cap, and a request for usage.
+    pub fn for_provider(&self, upstream: &str, cap: Option<u32>, is_openai: bool) -> Vec<u8> {
+        let mut changed = vec![("model", json!(upstream))];
+        let mut dropped: &[&str] = &[];
+        if let Some(cap) = cap {
+            dropped = self.route.cap_members();
+            let name = match self.route {
+                Route::Chat if !is_openai || !self.value("max_tokens").is_null() => "max_tokens",
+                _ => dropped.first().copied().unwrap_or("max_tokens"),
+            };
+            changed.push((name, cap.into()));
+        }
+        if self.route == Route::Chat && self.streamed {
+            let mut options = self.value("stream_options").as_object().cloned();
+            let options = options.get_or_insert_default();
+            options.insert("include_usage".to_owned(), true.into());
+            changed.push(("stream_options", std::mem::take(options).into()));
+        }
+        let is_kept =
+            |name: &str| !dropped.contains(&name) && changed.iter().all(|it| it.0 != name);
+        let mut body = String::with_capacity(self.body.len() + 256);
+        for (name, raw) in self.all().filter(|it| is_kept(it.0)) {
+            push_member(&mut body, name, raw);
+        }
+        for (name, value) in &changed {
+            push_member(&mut body, name, &value.to_string());
+        }
+        body.insert(0, '{');
+        body.push('}');
+        body.into_bytes()
+    }
+
+    /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
+    pub fn digest(&self) -> Uuid {
+        let members: BTreeMap<&str, &str> = self.all().collect();
+        let mut hash = Sha256::new_with_prefix(self.route.name());
+        for (name, raw) in members {
+            if !NOT_IDENTIFYING.contains(&name) {
+                // A `Value` is written with sorted keys and no spaces.
+                let canonical = serde_json::from_str::<Value>(raw).map(|it| it.to_string());
+                hash.update(format!("{name:?}:"));
+                hash.update(canonical.as_deref().unwrap_or(raw));
+            }
+        }
+        chain::short(hash)
+    }
+
+    /// The request as it is stored: its members other than the conversation, and the conversation.
+    pub fn chains(&self) -> (Chain<'_>, Chain<'_>) {
+        let list = self.route.conversation_member();
+        let messages = self.raw(list).map(serde_json::from_str::<Vec<&RawValue>>);
+        let messages = messages.and_then(Result::ok).unwrap_or_default();
+        let (mut parts, mut rest) = (Vec::new(), String::new());
+        for (name, raw) in self.all() {
+            if STABLE.contains(&name) {
+                parts.push(format!("\"{name}\":{raw}"));
+            } else if name != list || messages.is_empty() {
+                push_member(&mut rest, name, raw);
+            }
+        }
+        parts.push(rest);
+        (
+            Chain::of(parts.into_iter().map(Into::into)),
+            Chain::of(messages.into_iter().map(|it| it.get().into())),
+        )
+    }
+}
+
+/// Of a repeated member only the last one is kept, so the provider reads what the gateway read.
+fn members(body: &str) -> serde_json::Result<Vec<(String, Range<usize>)>> {
+    let members: BTreeMap<String, &RawValue> = serde_json::from_str(body)?;
+    let place = |raw: &str| {
+        let start = raw.as_ptr().addr() - body.as_ptr().addr();
+        start..start + raw.len()
+    };
+    let members = members.into_iter();
+    let mut members: Vec<_> = members.map(|(name, it)| (name, place(it.get()))).collect();
+    members.sort_by_key(|(_, at)| at.start);
+    Ok(members)
+}
+
+fn push_member(members: &mut String, name: &str, raw: &str) {
+    if !members.is_empty() {
+        members.push(',');
+    }
+    members.push_str(&Value::from(name).to_string());
+    members.push(':');
+    members.push_str(raw);
+}
+
+/// To what a Postgres `int` holds.
+fn clamp(count: u64) -> u32 {
+    u32::try_from(count)
+        .unwrap_or(u32::MAX)
+        .min(i32::MAX as u32)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn chat(body: &str) -> ModelRequest {
+        ModelRequest::parse(Route::Chat, body.into()).expect("valid")
+    }
+
+    fn sent(body: &str, is_openai: bool) -> String {
+        String::from_utf8(chat(body).for_provider("up", Some(7), is_openai)).expect("UTF-8")
+    }
+
+    #[test]
+    fn what_is_not_changed_reaches_the_provider_byte_for_byte() {
+        assert_eq!(
+            sent(
+                r#"{"z": {"b": 1.50, "a": "\u00e9"}, "model": "m", "stream": true}"#,
+                true
+            ),
+            r#"{"z":{"b": 1.50, "a": "\u00e9"},"stream":true,"model":"up","max_completion_tokens":7,"stream_options":{"include_usage":true}}"#
+        );
+    }
+
+    #[test]
+    fn the_cap_goes_into_the_member_that_the_provider_obeys() {
+        let capped = r#"{"model":"up","max_tokens":7}"#;
+        assert_eq!(
+            sent(r#"{"model":"m","max_completion_tokens":9}"#, false),
+            capped
+        );
+        assert_eq!(sent(r#"{"model":"m","max_tokens":9}"#, true), capped);
+        assert_eq!(
+            sent(r#"{"max_tokens":9,"model":"m","max_tokens":8}"#, false),
+            capped
+        );
+    }
+
+    #[test]
+    fn identical_means_equal_json_whatever_the_streaming_and_metadata() {
+        let digest = chat(r#"{"model":"m","messages":[{"a":1,"b":"é"}]}"#).digest();
+        let same =
+            r#"{"messages": [{"b":"\u00e9", "a":1}], "model":"m", "stream":true, "user":"u"}"#;
+        assert_eq!(chat(same).digest(), digest);
+        assert_ne!(
+            chat(r#"{"model":"m","messages":[{"a":2,"b":"é"}]}"#).digest(),
+            digest
+        );
+    }
+}

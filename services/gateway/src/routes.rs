@@ -1,0 +1,183 @@
+//! The HTTP routes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, Method, StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use http_body_util::BodyExt;
+use serde_json::{Value, json};
+use time::format_description::well_known::Rfc3339;
+use tokio::sync::oneshot;
+
+use crate::call::{Call, Gateway};
+use crate::credential::Credential;
+use crate::error::GatewayError;
+use crate::providers;
+use crate::relay::Whole;
+use crate::request::ModelRequest;
+use crate::route::Route;
+use crate::store::Model;
+
+const LARGEST_BODY: usize = 32 * 1024 * 1024;
+
+/// A larger body is read this far and discarded: most clients read no response until they have sent
+/// everything, and would see a broken connection instead of the error.
+const MOST_DISCARDED: usize = 8 * LARGEST_BODY;
+
+const BODY_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Anthropic's clients append `/v1` to the base URL and OpenAI's do not. With all of these, either
+/// form of the base URL works for both.
+const PREFIXES: [&str; 3] = ["/v1", "/v1/v1", ""];
+
+pub fn router(gateway: Arc<Gateway>) -> Router {
+    let mut router = Router::new();
+    for prefix in PREFIXES {
+        for route in Route::ALL {
+            let handler = async move |State(gateway), request| {
+                let served = serve(gateway, route, request).await;
+                served.unwrap_or_else(|error| error.respond(route))
+            };
+            router = router.route(&format!("{prefix}{}", route.path()), post(handler));
+        }
+        router = router.route(&format!("{prefix}/models"), get(list_models));
+    }
+    router
+        .method_not_allowed_fallback(no_such_route)
+        .fallback(no_such_route)
+        .with_state(gateway)
+}
+
+async fn serve(
+    gateway: Arc<Gateway>,
+    route: Route,
+    request: Request,
+) -> Result<Response, GatewayError> {
+    let (head, body) = request.into_parts();
+    let caller = Credential::of(&head.headers)?;
+    let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
+    let body = body.map_err(|_| GatewayError::invalid_request("The body did not arrive."))??;
+    let call = Call {
+        caller,
+        request: Arc::new(ModelRequest::parse(route, body)?),
+        query: head.uri.query().map(str::to_owned),
+        headers: passed_on(&head.headers),
+    };
+    if route == Route::CountTokens {
+        return count_tokens(&gateway, call).await;
+    }
+    let (client, response) = oneshot::channel();
+    gateway.tasks.spawn(call.run(Arc::clone(&gateway), client));
+    response.await.map_err(|_| {
+        let message = "The gateway failed. Its log says why.";
+        GatewayError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal_error", message)
+    })
+}
+
+async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
+    let too_large = || {
+        let message = "The request is larger than 32 MiB.";
+        GatewayError::new(StatusCode::PAYLOAD_TOO_LARGE, "request_too_large", message)
+    };
+    if axum::body::HttpBody::size_hint(&body).lower() > MOST_DISCARDED as u64 {
+        return Err(too_large());
+    }
+    let (mut bytes, mut length) = (Vec::new(), 0);
+    while length <= MOST_DISCARDED
+        && let Some(frame) = body.frame().await
+    {
+        let frame = frame.map_err(|_| GatewayError::invalid_request("The body was cut off."))?;
+        let data = frame.into_data().unwrap_or_default();
+        length += data.len();
+        match length <= LARGEST_BODY {
+            true => bytes.extend_from_slice(&data),
+            false => bytes = Vec::new(),
+        }
+    }
+    (length <= LARGEST_BODY)
+        .then_some(bytes)
+        .ok_or_else(too_large)
+}
+
+/// The client's headers that reach the provider.
+fn passed_on(headers: &HeaderMap) -> HeaderMap {
+    let is_passed = |name: &str| name.starts_with("anthropic-") || name == "openai-beta";
+    let passed = headers.iter().filter(|(name, _)| is_passed(name.as_str()));
+    passed
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
+}
+
+async fn models(gateway: &Gateway, caller: &Credential) -> Result<Vec<Model>, GatewayError> {
+    let models = gateway.store.models(caller).await;
+    let models = models.map_err(|error| GatewayError::database(&error))?;
+    models.ok_or_else(|| caller.rejected())
+}
+
+/// Free, so nothing is held or recorded.
+async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, GatewayError> {
+    let (request, models) = (&call.request, models(gateway, &call.caller).await?);
+    let model = models.iter().find(|model| model.name == request.model);
+    let model = model.ok_or_else(|| GatewayError::unknown_model(&request.model))?;
+    let provider = gateway.providers.get(&model.provider);
+    let provider =
+        provider.ok_or_else(|| GatewayError::unknown_provider(&model.name, &model.provider))?;
+    let unreachable = |cause: String| GatewayError::unreachable(&provider.name, &cause);
+    let body = request.for_provider(&model.upstream, None, false);
+    let sent = provider.post(request.route, call.query.as_deref(), call.headers, body);
+    let upstream = sent.await.map_err(providers::cause).map_err(unreachable)?;
+    let whole = Whole::read(upstream, || ()).await;
+    let whole = whole.map_err(|(_, cause)| unreachable(cause))?;
+    Ok(whole.sanitized(request.route, provider).into_response())
+}
+
+/// One list with the members of both OpenAI's and Anthropic's.
+async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) -> Response {
+    let listed = async { models(&gateway, &Credential::of(&headers)?).await };
+    let models = match listed.await {
+        Ok(models) => models,
+        Err(error) => return error.respond(format_of(&headers)),
+    };
+    let entry = |model: &Model| {
+        json!({
+            "id": model.name, "object": "model", "created": model.created_at.unix_timestamp(),
+            "owned_by": model.provider, "type": "model", "display_name": model.name,
+            "created_at": model.created_at.format(&Rfc3339).ok(),
+        })
+    };
+    let [first, last] = [models.first(), models.last()].map(|it| it.map(|model| &model.name));
+    let data: Value = models.iter().map(entry).collect();
+    let list = json!({
+        "object": "list", "data": data, "has_more": false, "first_id": first, "last_id": last,
+    });
+    Json(list).into_response()
+}
+
+async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response {
+    let paths = Route::ALL.map(|route| format!("/v1{}", route.path()));
+    let message = format!(
+        "The gateway does not serve {method} {}. It serves POST {}, and GET /v1/models.",
+        uri.path(),
+        paths.join(", ")
+    );
+    GatewayError::new(StatusCode::NOT_FOUND, "unknown_route", message).respond(format_of(&headers))
+}
+
+/// For a client that finds no free connection.
+pub fn too_many_connections() -> Response {
+    let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "Too many connections.");
+    GatewayError::transient(status, "too_many_connections", message).respond(Route::Chat)
+}
+
+/// A route whose error format the client reads, where the path does not tell.
+fn format_of(headers: &HeaderMap) -> Route {
+    match headers.contains_key("anthropic-version") {
+        true => Route::Messages,
+        false => Route::Chat,
+    }
+}

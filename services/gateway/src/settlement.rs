@@ -1,0 +1,150 @@
+//! The end of a call that was sent: what it is billed for, and telling the database.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use rust_decimal::Decimal;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::call::Gateway;
+use crate::in_flight::Flight;
+use crate::request::ModelRequest;
+use crate::store::Admission;
+use crate::usage::{INPUT, OUTPUT, Usage};
+use crate::{observe, wire};
+
+/// Labels of `devart.model_call_outcome`.
+pub const SUCCEEDED: &str = "succeeded";
+pub const PROVIDER_ERROR: &str = "provider_error";
+pub const INTERRUPTED: &str = "interrupted";
+pub const DISCONNECTED: &str = "disconnected";
+
+/// How long a settlement is retried while the database is away. After that the hold is presumed
+/// spent.
+const RETRY_FOR: Duration = Duration::from_secs(300);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// In characters.
+const LONGEST_ERROR: usize = 1000;
+
+/// How a call ended; serialized, `p_result` of `finish_model_call`.
+#[derive(Debug, Default, Serialize)]
+pub struct Ending {
+    pub outcome: &'static str,
+    /// `None` releases the hold.
+    #[serde(skip)]
+    pub usage: Option<Usage>,
+    /// JSON, in the route's non-streamed format.
+    #[serde(skip)]
+    pub response: Option<String>,
+    pub reasoning_tokens: Option<u32>,
+    pub estimated: bool,
+    pub cut_by_cap: bool,
+    pub status_code: Option<u16>,
+    pub error: Option<String>,
+    pub defer_seconds: Option<f64>,
+    pub first_byte_ms: Option<u32>,
+    pub duration_ms: u32,
+}
+
+/// A call for which money is held.
+pub struct Held {
+    pub gateway: Arc<Gateway>,
+    pub request: Arc<ModelRequest>,
+    pub admission: Admission,
+    pub flight: Flight,
+    started: Instant,
+    first_byte: Option<Duration>,
+}
+
+impl Held {
+    pub fn new(gateway: &Arc<Gateway>, request: &Arc<ModelRequest>, admission: Admission) -> Self {
+        Self {
+            flight: gateway.in_flight.add(admission.call_id),
+            gateway: Arc::clone(gateway),
+            request: Arc::clone(request),
+            admission,
+            started: Instant::now(),
+            first_byte: None,
+        }
+    }
+
+    /// The provider has sent a part of its response's body.
+    pub fn note_byte(&mut self) {
+        self.first_byte.get_or_insert(self.started.elapsed());
+    }
+
+    /// The ending of a call that the provider has worked on. `response`: as much of it as there is.
+    /// `output_tokens`: an estimate, for when the provider did not report its final usage.
+    pub fn billed(&self, outcome: &'static str, response: &Value, output_tokens: u64) -> Ending {
+        let (request, cap) = (&self.request, self.admission.output_cap);
+        let reported = Usage::reported(request.route, response);
+        let estimated = reported.is_none() || outcome != SUCCEEDED;
+        let mut usage = reported.unwrap_or_else(|| {
+            let mut usage = Usage::default();
+            usage.add(INPUT, request.input_tokens);
+            usage
+        });
+        if estimated {
+            let most = cap.map_or(u64::MAX, |it| u64::from(it) * u64::from(request.choices));
+            let so_far = usage.units.get(OUTPUT).copied().unwrap_or_default();
+            usage.add(OUTPUT, output_tokens.min(most).saturating_sub(so_far));
+        }
+        Ending {
+            outcome,
+            reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
+            usage: Some(usage),
+            estimated,
+            cut_by_cap: cap != request.cap && wire::reached_cap(response),
+            ..Ending::default()
+        }
+    }
+
+    /// Settles and records the call. Returns its cost, unless the database is away: then it is
+    /// retried in the background, and the client does not wait.
+    pub async fn finish(self, mut ending: Ending) -> Option<Decimal> {
+        let milliseconds = |time: Duration| time.as_millis().min(i32::MAX as u128) as u32;
+        ending.first_byte_ms = self.first_byte.map(milliseconds);
+        ending.duration_ms = milliseconds(self.started.elapsed());
+        if let Some(error) = &mut ending.error {
+            let printable = error.chars().filter(|it| *it != '\0');
+            *error = printable.take(LONGEST_ERROR).collect();
+            let (call_id, model) = (self.admission.call_id, &self.admission.model);
+            tracing::warn!(%call_id, model, outcome = ending.outcome, "a call failed: {error}");
+        }
+        match self.store(&ending).await {
+            Ok(cost) => cost,
+            Err(error) => {
+                let call_id = self.admission.call_id;
+                tracing::warn!(%call_id, %error, "cannot settle a call, retrying: {error}");
+                self.gateway.tasks.clone().spawn(self.retry(ending));
+                None
+            }
+        }
+    }
+
+    async fn store(&self, ending: &Ending) -> sqlx::Result<Option<Decimal>> {
+        let (store, call_id) = (&self.gateway.store, self.admission.call_id);
+        let cost = store.finish(call_id, &self.request, ending).await?;
+        observe::sent(&self.admission.model, self.request.route, ending, cost);
+        Ok(cost)
+    }
+
+    async fn retry(self, ending: Ending) {
+        let until = Instant::now() + RETRY_FOR;
+        loop {
+            tokio::time::sleep(RETRY_INTERVAL).await;
+            let Err(error) = self.store(&ending).await else {
+                return;
+            };
+            let code = error.as_database_error().and_then(|it| it.code());
+            let is_bad_data = code.is_some_and(|code| code.starts_with("22"));
+            if is_bad_data || Instant::now() > until {
+                let call_id = self.admission.call_id;
+                tracing::error!(%call_id, %error, "a call will be presumed spent: {error}");
+                return;
+            }
+        }
+    }
+}

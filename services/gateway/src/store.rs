@@ -1,0 +1,177 @@
+//! The functions of `sql/idempotent/gateway`, one round trip each.
+
+use std::sync::Arc;
+
+use devart_kit::db::OneTrip;
+use rust_decimal::Decimal;
+use serde::Deserialize;
+use serde_json::Value;
+use sqlx::PgPool;
+use sqlx::types::Json;
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use crate::credential::Credential;
+use crate::providers::Providers;
+use crate::request::ModelRequest;
+use crate::settlement::Ending;
+
+const BEGIN: &str = "select devart_private.begin_model_call(
+    $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)";
+const FINISH: &str = "select devart_private.finish_model_call($1, $2, $3, $4, $5, $6, $7, $8)";
+const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
+const MODELS: &str = "select devart_private.gateway_models($1, $2, $3)";
+
+/// What `begin_model_call` decides.
+#[derive(Debug)]
+pub enum Verdict {
+    Admitted(Admission),
+    Replay(Replay),
+    WaitForHolds,
+    WaitForResponse,
+    Refused(Refusal),
+}
+
+/// Money is held for a call of this model.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Admission {
+    pub call_id: Uuid,
+    pub service_id: Uuid,
+    pub model: String,
+    pub provider: String,
+    pub upstream: String,
+    pub output_cap: Option<u32>,
+}
+
+/// The stored response of an earlier attempt.
+#[derive(Debug, Deserialize)]
+pub struct Replay {
+    pub call_id: Uuid,
+    pub model: String,
+    pub response: String,
+}
+
+/// Why a call is not made.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Refusal {
+    pub code: String,
+    pub reason: String,
+    pub scope: String,
+    pub period: Option<String>,
+    pub limit_usd: Option<Decimal>,
+    pub remaining_usd: Option<Decimal>,
+    pub least_usd: Option<Decimal>,
+    pub retry_after: Option<i64>,
+    pub task_status: Option<String>,
+    pub approval_id: Option<Uuid>,
+}
+
+/// A model that clients can ask for.
+#[derive(Debug, Deserialize)]
+pub struct Model {
+    pub name: String,
+    pub provider: String,
+    pub upstream: String,
+    #[serde(with = "time::serde::rfc3339")]
+    pub created_at: OffsetDateTime,
+}
+
+/// The database.
+#[derive(Clone)]
+pub struct Store {
+    pool: PgPool,
+    kinds: Arc<Value>,
+    pub hold_seconds: f64,
+}
+
+impl Store {
+    pub fn new(pool: PgPool, providers: &Providers, hold_seconds: u32) -> Self {
+        Self {
+            pool,
+            kinds: Arc::new(providers.kinds()),
+            hold_seconds: hold_seconds.into(),
+        }
+    }
+
+    /// `failed`: the models whose provider has failed for this request.
+    pub async fn begin(
+        &self,
+        caller: &Credential,
+        request: &ModelRequest,
+        digest: Option<Uuid>,
+        failed: &[Uuid],
+        may_wait: bool,
+    ) -> sqlx::Result<Verdict> {
+        let answer: Value = sqlx::query_scalar(BEGIN)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(&request.model)
+            .bind(request.route.name())
+            .bind(request.streamed)
+            .bind(digest)
+            .bind(request.input_unit)
+            .bind(request.input_tokens.cast_signed())
+            .bind(request.least_output.cast_signed())
+            .bind(request.cap.map(u32::cast_signed))
+            .bind(request.choices.cast_signed())
+            .bind(&*self.kinds)
+            .bind(failed)
+            .bind(may_wait)
+            .bind(self.hold_seconds)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await?;
+        let verdict = match answer["verdict"].as_str() {
+            Some("admitted") => Admission::deserialize(&answer).map(Verdict::Admitted),
+            Some("replay") => Replay::deserialize(&answer).map(Verdict::Replay),
+            Some("wait_for_holds") => Ok(Verdict::WaitForHolds),
+            Some("wait_for_response") => Ok(Verdict::WaitForResponse),
+            _ => Refusal::deserialize(&answer).map(Verdict::Refused),
+        };
+        verdict.map_err(|error| sqlx::Error::Decode(error.into()))
+    }
+
+    /// Settles and records a call. Returns its cost. Safe to repeat.
+    pub async fn finish(
+        &self,
+        call_id: Uuid,
+        request: &ModelRequest,
+        ending: &Ending,
+    ) -> sqlx::Result<Option<Decimal>> {
+        let (members, messages) = request.chains();
+        let [member_parts, message_parts] = [&members, &messages]
+            .map(|it| it.parts.iter().map(AsRef::as_ref).collect::<Vec<&str>>());
+        sqlx::query_scalar(FINISH)
+            .bind(call_id)
+            .bind(ending.usage.as_ref().map(|usage| Json(&usage.units)))
+            .bind(Json(ending))
+            .bind(&members.digests)
+            .bind(member_parts)
+            .bind(&messages.digests)
+            .bind(message_parts)
+            .bind(&ending.response)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await
+    }
+
+    /// Extends the holds of running calls. Returns those whose response nobody will need.
+    pub async fn renew(&self, call_ids: &[Uuid]) -> sqlx::Result<Vec<Uuid>> {
+        sqlx::query_scalar(RENEW)
+            .bind(call_ids)
+            .bind(self.hold_seconds)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await
+    }
+
+    /// `None` if the caller's key is not valid.
+    pub async fn models(&self, caller: &Credential) -> sqlx::Result<Option<Vec<Model>>> {
+        let models: Option<Json<Vec<Model>>> = sqlx::query_scalar(MODELS)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await?;
+        Ok(models.map(|Json(models)| models))
+    }
+}

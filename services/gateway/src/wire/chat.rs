@@ -1,0 +1,93 @@
+//! Streams of `/v1/chat/completions`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::{Assembler, Event, Object, Output, merge, overwrite, take_object, take_objects};
+use crate::sse;
+
+/// A completion that is being assembled.
+#[derive(Default)]
+pub struct Completion {
+    head: Object,
+    choices: BTreeMap<u64, Object>,
+}
+
+impl Assembler for Completion {
+    fn push(&mut self, mut chunk: Object, output: &mut Output) -> Event {
+        let choices = take_objects(&mut chunk, "choices");
+        let has_usage = chunk.get("usage").is_some_and(Value::is_object);
+        let is_only_usage = has_usage && choices.is_empty();
+        overwrite(&mut self.head, chunk);
+        for mut choice in choices {
+            let index = choice.get("index").and_then(Value::as_u64);
+            let whole = self.choices.entry(index.unwrap_or(0)).or_default();
+            let delta = Value::from(take_object(&mut choice, "delta"));
+            output.count(&delta);
+            let logprobs = choice.remove_entry("logprobs");
+            let growing = logprobs.into_iter().chain([("message".to_owned(), delta)]);
+            merge(whole, growing.collect());
+            overwrite(whole, choice);
+        }
+        match is_only_usage {
+            true => Event::OnlyUsage,
+            false => Event::Other,
+        }
+    }
+
+    fn is_whole(&self) -> bool {
+        let is_finished =
+            |choice: &Object| choice.get("finish_reason").is_some_and(Value::is_string);
+        !self.choices.is_empty() && self.choices.values().all(is_finished)
+    }
+
+    fn finish(mut self: Box<Self>) -> String {
+        for choice in self.choices.values_mut() {
+            let mut message = take_object(choice, "message");
+            message.entry("role").or_insert("assistant".into());
+            message.entry("content").or_insert(Value::Null);
+            for call in tool_calls(&mut message) {
+                call.remove("index");
+            }
+            choice.insert("message".to_owned(), message.into());
+        }
+        self.head.remove("obfuscation");
+        let mut completion = Value::from(self.head);
+        completion["object"] = "chat.completion".into();
+        completion["choices"] = self.choices.into_values().collect();
+        completion.to_string()
+    }
+}
+
+fn tool_calls(message: &mut Object) -> impl Iterator<Item = &mut Object> {
+    let calls = message.get_mut("tool_calls").and_then(Value::as_array_mut);
+    calls.into_iter().flatten().filter_map(Value::as_object_mut)
+}
+
+/// For each choice one chunk with the message and one with the reason why it ended.
+pub fn as_stream(mut completion: Object, wants_usage: bool) -> String {
+    let choices = take_objects(&mut completion, "choices");
+    let usage = completion.remove("usage");
+    let mut chunk = Value::from(completion);
+    chunk["object"] = "chat.completion.chunk".into();
+    let mut stream = String::new();
+    for mut choice in choices {
+        let mut message = take_object(&mut choice, "message");
+        for (index, call) in tool_calls(&mut message).enumerate() {
+            call.insert("index".to_owned(), index.into());
+        }
+        let index = choice.get("index");
+        chunk["choices"] = json!([{"index": index, "delta": message, "finish_reason": null}]);
+        sse::write(&mut stream, &chunk);
+        choice.insert("delta".to_owned(), json!({}));
+        chunk["choices"] = json!([choice]);
+        sse::write(&mut stream, &chunk);
+    }
+    if let Some(usage) = usage.filter(|_| wants_usage) {
+        chunk["choices"] = json!([]);
+        chunk["usage"] = usage;
+        sse::write(&mut stream, &chunk);
+    }
+    stream + "data: [DONE]\n\n"
+}

@@ -1,0 +1,127 @@
+//! Streams of `/v1/messages`.
+//!
+//! A tool's input is kept as text: parsed, its members would change order, and an agent that prints
+//! them into its next request would not be replayed.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+
+use super::{Assembler, Event, Object, Output, merge, overwrite, take_object, take_objects};
+use crate::sse;
+
+/// The members of blocks that arrive as deltas of the type `<member>_delta`.
+const STREAMED: [&str; 3] = ["text", "thinking", "signature"];
+
+/// A message that is being assembled.
+#[derive(Default)]
+pub struct Message {
+    head: Object,
+    usage: Object,
+    blocks: BTreeMap<u64, Object>,
+}
+
+impl Assembler for Message {
+    fn push(&mut self, mut event: Object, output: &mut Output) -> Event {
+        let kind = event.remove("type").unwrap_or_default();
+        let index = event.get("index").and_then(Value::as_u64).unwrap_or(0);
+        match kind.as_str().unwrap_or_default() {
+            "message_start" => {
+                self.head = take_object(&mut event, "message");
+                self.usage = take_object(&mut self.head, "usage");
+            }
+            "content_block_start" => {
+                let block = take_object(&mut event, "content_block");
+                self.blocks.insert(index, block);
+            }
+            "content_block_delta" => {
+                output.count(event.get("delta").unwrap_or(&Value::Null));
+                let mut delta = take_object(&mut event, "delta");
+                delta.remove("type");
+                if let Some(citation) = delta.remove("citation") {
+                    delta.insert("citations".to_owned(), json!([citation]));
+                }
+                merge(self.blocks.entry(index).or_default(), delta);
+            }
+            "message_delta" => {
+                overwrite(&mut self.usage, take_object(&mut event, "usage"));
+                overwrite(&mut self.head, take_object(&mut event, "delta"));
+                overwrite(&mut self.head, event);
+            }
+            "message_stop" => return Event::End,
+            _ => (),
+        }
+        Event::Other
+    }
+
+    fn finish(mut self: Box<Self>) -> String {
+        let blocks = self.blocks.into_values().map(|mut block| {
+            let input = block.remove("partial_json");
+            let input = input.as_ref().and_then(Value::as_str);
+            match input.and_then(|it| serde_json::from_str::<&RawValue>(it).ok()) {
+                Some(input) => with_raw(block, "input", input.get()),
+                None => Value::from(block).to_string(),
+            }
+        });
+        let content = format!("[{}]", blocks.collect::<Vec<_>>().join(","));
+        self.head.insert("usage".to_owned(), self.usage.into());
+        with_raw(self.head, "content", &content)
+    }
+}
+
+/// The object as JSON, with a member whose value is JSON already.
+fn with_raw(mut object: Object, name: &str, raw: &str) -> String {
+    object.remove(name);
+    let comma = if object.is_empty() { "" } else { "," };
+    let json = Value::from(object).to_string();
+    format!("{}{comma}\"{name}\":{raw}}}", &json[..json.len() - 1])
+}
+
+#[derive(Default, Deserialize)]
+struct Inputs {
+    content: Vec<Input>,
+}
+
+#[derive(Deserialize)]
+struct Input {
+    input: Option<Box<RawValue>>,
+}
+
+/// `text`: the message as it was stored.
+pub fn as_stream(mut message: Object, text: &str) -> String {
+    let inputs: Inputs = serde_json::from_str(text).unwrap_or_default();
+    let blocks = take_objects(&mut message, "content");
+    let usage = message.get("usage").cloned();
+    let stop = ["stop_reason", "stop_sequence"].map(|name| {
+        let value = message.insert(name.to_owned(), Value::Null);
+        (name.to_owned(), value.unwrap_or_default())
+    });
+    message.insert("content".to_owned(), json!([]));
+    let mut events = vec![json!({"type": "message_start", "message": message})];
+    for (index, mut block) in blocks.into_iter().enumerate() {
+        let mut deltas = Vec::new();
+        for name in STREAMED {
+            if let Some(text) = block.get_mut(name).filter(|it| it.is_string()) {
+                let text = std::mem::replace(text, "".into());
+                deltas.push(json!({"type": format!("{name}_delta"), name: text}));
+            }
+        }
+        if let Some(input) = inputs.content.get(index).and_then(|it| it.input.as_ref()) {
+            block.insert("input".to_owned(), json!({}));
+            deltas.push(json!({"type": "input_json_delta", "partial_json": input.get()}));
+        }
+        events.push(json!({"type": "content_block_start", "index": index, "content_block": block}));
+        for delta in deltas {
+            events.push(json!({"type": "content_block_delta", "index": index, "delta": delta}));
+        }
+        events.push(json!({"type": "content_block_stop", "index": index}));
+    }
+    let stop = Object::from_iter(stop);
+    events.push(json!({"type": "message_delta", "delta": stop, "usage": usage}));
+    events.push(json!({"type": "message_stop"}));
+    let mut stream = String::new();
+    events.iter().for_each(|it| sse::write(&mut stream, it));
+    stream
+}

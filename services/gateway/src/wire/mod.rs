@@ -1,0 +1,282 @@
+//! Between a route's stream of events and its non-streamed response, in both directions. Responses
+//! are stored non-streamed, and replayed as the client asks.
+
+mod chat;
+mod messages;
+mod responses;
+
+use serde_json::{Map, Value};
+
+use crate::estimate;
+use crate::route::Route;
+use crate::usage::items;
+
+type Object = Map<String, Value>;
+
+/// What an event means for its stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Event {
+    Other,
+    /// A chat chunk with nothing but usage.
+    OnlyUsage,
+    /// The last event of a complete stream.
+    End,
+    /// The provider reports an error, and sends nothing more.
+    Error,
+}
+
+/// Builds a route's non-streamed response from its events.
+trait Assembler: Send {
+    fn push(&mut self, event: Object, output: &mut Output) -> Event;
+
+    /// Whether the reply is whole although the stream ended without its last event.
+    fn is_whole(&self) -> bool {
+        false
+    }
+
+    /// The response so far, as JSON.
+    fn finish(self: Box<Self>) -> String;
+}
+
+/// How much output a stream has carried.
+#[derive(Debug, Default)]
+pub struct Output {
+    bytes: usize,
+    pieces: u64,
+}
+
+impl Output {
+    /// Counts the text in a delta.
+    fn count(&mut self, delta: &Value) {
+        let bytes = text_bytes(delta);
+        self.bytes += bytes;
+        self.pieces += u64::from(bytes > 0);
+    }
+
+    /// Estimated tokens; each delta has at least one.
+    pub fn tokens(&self) -> u64 {
+        estimate::tokens(self.bytes).max(self.pieces)
+    }
+}
+
+/// Members that label output and are not part of it.
+fn is_label(name: &str) -> bool {
+    matches!(name, "role" | "type" | "id" | "name" | "format")
+}
+
+fn text_bytes(value: &Value) -> usize {
+    match value {
+        Value::String(text) => text.len(),
+        Value::Array(items) => items.iter().map(text_bytes).sum(),
+        Value::Object(members) => {
+            let members = members.iter().filter(|(name, _)| !is_label(name));
+            members.map(|(_, value)| text_bytes(value)).sum()
+        }
+        _ => 0,
+    }
+}
+
+/// A streamed reply that is being read.
+pub struct Reply {
+    assembler: Box<dyn Assembler>,
+    pub output: Output,
+}
+
+impl Reply {
+    pub fn new(route: Route) -> Self {
+        let assembler: Box<dyn Assembler> = match route {
+            Route::Chat | Route::Embeddings => Box::<chat::Completion>::default(),
+            Route::Responses => Box::<responses::Response>::default(),
+            Route::Messages | Route::CountTokens => Box::<messages::Message>::default(),
+        };
+        Self {
+            assembler,
+            output: Output::default(),
+        }
+    }
+
+    /// Takes the data of the next event.
+    pub fn push(&mut self, data: &str) -> Event {
+        if data == "[DONE]" {
+            return Event::End;
+        }
+        match serde_json::from_str::<Object>(data) {
+            Ok(event) if event.get("error").is_some_and(|it| !it.is_null()) => Event::Error,
+            Ok(event) if event.get("type").is_some_and(|it| it == "error") => Event::Error,
+            Ok(event) => self.assembler.push(event, &mut self.output),
+            Err(_) => Event::Other,
+        }
+    }
+
+    pub fn is_whole(&self) -> bool {
+        self.assembler.is_whole()
+    }
+
+    pub fn finish(self) -> String {
+        self.assembler.finish()
+    }
+}
+
+/// A provider's JSON; null if it is none. Half a surrogate pair, which a reply that was cut inside an
+/// emoji can end with, is valid JSON but no Rust string: such a text is read without those
+/// escapes, so that its usage still counts.
+pub fn parse(json: &str) -> Value {
+    let unescaped = || json.replace("\\ud", "ud").replace("\\uD", "uD");
+    serde_json::from_str(json)
+        .or_else(|_| serde_json::from_str(&unescaped()))
+        .unwrap_or_default()
+}
+
+/// A stored response as a stream of events.
+pub fn as_stream(route: Route, response: &str, wants_usage: bool) -> String {
+    let parsed: Object = serde_json::from_str(response).unwrap_or_default();
+    match route {
+        Route::Chat | Route::Embeddings => chat::as_stream(parsed, wants_usage),
+        Route::Responses => responses::as_stream(parsed),
+        Route::Messages | Route::CountTokens => messages::as_stream(parsed, response),
+    }
+}
+
+/// Whether a response ended because it reached its output cap.
+pub fn reached_cap(response: &Value) -> bool {
+    items(&response["choices"]).any(|choice| choice["finish_reason"] == "length")
+        || response["stop_reason"] == "max_tokens"
+        || response["incomplete_details"]["reason"] == "max_output_tokens"
+}
+
+/// Estimated output tokens of a non-streamed response.
+pub fn output_tokens(response: &Value) -> u64 {
+    let parts = ["choices", "output", "content"].iter();
+    estimate::tokens(parts.map(|name| text_bytes(&response[name])).sum())
+}
+
+/// Removes a member that is an object; an empty one if it is anything else.
+fn take_object(object: &mut Object, name: &str) -> Object {
+    match object.remove(name) {
+        Some(Value::Object(members)) => members,
+        _ => Object::new(),
+    }
+}
+
+/// Removes a member that is an array of objects.
+fn take_objects(object: &mut Object, name: &str) -> Vec<Object> {
+    let Some(Value::Array(items)) = object.remove(name) else {
+        return Vec::new();
+    };
+    let objects = items.into_iter().filter_map(|item| match item {
+        Value::Object(members) => Some(members),
+        _ => None,
+    });
+    objects.collect()
+}
+
+/// Sets the members of `newer`, except that null replaces nothing.
+fn overwrite(object: &mut Object, newer: Object) {
+    for (name, value) in newer {
+        if !value.is_null() || !object.contains_key(&name) {
+            object.insert(name, value);
+        }
+    }
+}
+
+/// Adds a delta to what came before: texts and lists grow, and items with the same `index` merge.
+fn merge(object: &mut Object, delta: Object) {
+    for (name, new) in delta {
+        let is_label = is_label(&name);
+        match (object.entry(name).or_insert(Value::Null), new) {
+            (_, Value::Null) => (),
+            (Value::String(old), Value::String(new)) if !is_label || new.is_empty() => {
+                old.push_str(&new);
+            }
+            (Value::Object(old), Value::Object(new)) => merge(old, new),
+            (old @ (Value::Array(_) | Value::Null), Value::Array(new)) => {
+                let mut list = old.as_array_mut().map(std::mem::take).unwrap_or_default();
+                new.into_iter().for_each(|item| merge_item(&mut list, item));
+                *old = list.into();
+            }
+            (old, new) => *old = new,
+        }
+    }
+}
+
+fn merge_item(list: &mut Vec<Value>, item: Value) {
+    let index = item.get("index").filter(|it| it.is_number());
+    let same = index.and_then(|index| list.iter().position(|it| it["index"] == *index));
+    match (same.and_then(|at| list[at].as_object_mut()), item) {
+        (Some(old), Value::Object(new)) => merge(old, new),
+        (_, item) => list.push(item),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::sse;
+
+    /// Streams a response and assembles it again.
+    fn round_trip(route: Route, response: &str) -> String {
+        let mut reply = Reply::new(route);
+        let stream = as_stream(route, response, true);
+        let events = stream.split_inclusive("\n\n");
+        let last = events.map(|it| reply.push(&sse::data(it.as_bytes())));
+        assert_eq!(last.collect::<Vec<_>>().last(), Some(&Event::End));
+        reply.finish()
+    }
+
+    #[test]
+    fn a_response_survives_being_streamed() {
+        let call =
+            json!({"id": "c", "type": "function", "function": {"name": "f", "arguments": "{}"}});
+        let message = json!({"role": "assistant", "content": "Hi", "tool_calls": [call]});
+        let chat = json!({
+            "id": "1", "object": "chat.completion", "usage": {"prompt_tokens": 1},
+            "choices": [{"index": 0, "finish_reason": "tool_calls", "message": message}],
+        });
+        let messages = json!({
+            "id": "1", "stop_reason": "tool_use", "stop_sequence": null,
+            "usage": {"input_tokens": 1, "output_tokens": 2},
+            "content": [
+                {"type": "thinking", "thinking": "Hm", "signature": "s"},
+                {"type": "redacted_thinking", "data": "d"},
+                {"type": "text", "text": "Hi"},
+                {"type": "tool_use", "id": "t", "name": "f", "input": {"a": 1}},
+            ],
+        });
+        let responses = json!({"id": "1", "status": "completed", "output": [
+            {"type": "message", "id": "m", "content": [{"type": "output_text", "text": "Hi"}]},
+            {"type": "function_call", "id": "f", "name": "f", "arguments": "{}"},
+        ]});
+        for (route, response) in [
+            (Route::Chat, chat),
+            (Route::Messages, messages),
+            (Route::Responses, responses),
+        ] {
+            let again = round_trip(route, &response.to_string());
+            assert_eq!(again.parse::<Value>().expect("JSON"), response);
+        }
+    }
+
+    #[test]
+    fn a_tools_input_keeps_the_order_of_its_members() {
+        let response = r#"{"content":[{"type":"tool_use","input":{"z":1,"a":2}}]}"#;
+        assert!(round_trip(Route::Messages, response).contains(r#"{"z":1,"a":2}"#));
+    }
+
+    #[test]
+    fn interleaved_tool_calls_are_joined_by_their_index() {
+        let mut reply = Reply::new(Route::Chat);
+        for (index, part) in [(0, "{\"a"), (1, "{}"), (0, "\":1}")] {
+            let call = json!({"index": index, "function": {"name": "f", "arguments": part}});
+            let chunk = json!({"choices": [{"index": 0, "delta": {"tool_calls": [call]}}]});
+            reply.push(&chunk.to_string());
+        }
+        let response: Value = reply.finish().parse().expect("JSON");
+        let call = |arguments| json!({"function": {"name": "f", "arguments": arguments}});
+        assert_eq!(
+            response["choices"][0]["message"]["tool_calls"],
+            json!([call("{\"a\":1}"), call("{}")])
+        );
+    }
+}

@@ -1,0 +1,123 @@
+//! Streams of `/v1/responses`.
+
+use serde_json::{Value, json};
+
+use super::{Assembler, Event, Object, Output, take_object};
+use crate::sse;
+use crate::usage::items;
+
+/// A response that is being assembled. Its last event carries all of it.
+#[derive(Default)]
+pub struct Response {
+    latest: Object,
+    /// For a stream that is cut before that.
+    done_items: Vec<Value>,
+}
+
+impl Assembler for Response {
+    fn push(&mut self, mut event: Object, output: &mut Output) -> Event {
+        output.count(event.get("delta").unwrap_or(&Value::Null));
+        if event.contains_key("response") {
+            self.latest = take_object(&mut event, "response");
+        }
+        let kind = event.remove("type").unwrap_or_default();
+        match kind.as_str().unwrap_or_default() {
+            "response.completed" | "response.incomplete" => return Event::End,
+            "response.failed" => return Event::Error,
+            "response.output_item.done" => self.done_items.extend(event.remove("item")),
+            _ => (),
+        }
+        Event::Other
+    }
+
+    fn finish(self: Box<Self>) -> String {
+        let mut response = Value::from(self.latest);
+        if items(&response["output"]).next().is_none() {
+            response["output"] = self.done_items.into();
+        }
+        response.to_string()
+    }
+}
+
+/// Numbers and writes events.
+#[derive(Default)]
+struct Stream {
+    text: String,
+    events: u64,
+}
+
+impl Stream {
+    /// `place`: the members that say which item and part the event is about.
+    fn write(&mut self, kind: &str, place: &Value, members: &[(&str, &Value)]) {
+        let mut event = place.clone();
+        event["type"] = format!("response.{kind}").into();
+        event["sequence_number"] = self.events.into();
+        for (name, value) in members {
+            event[*name] = (*value).clone();
+        }
+        self.events += 1;
+        sse::write(&mut self.text, &event);
+    }
+
+    fn write_item(&mut self, index: usize, item: &Value) {
+        let mut empty = item.clone();
+        match item["type"].as_str() {
+            Some("message") => empty["content"] = json!([]),
+            Some("function_call") => empty["arguments"] = "".into(),
+            _ => (),
+        }
+        let whole = json!({"output_index": index});
+        self.write("output_item.added", &whole, &[("item", &empty)]);
+        let mut place = json!({"output_index": index, "item_id": item["id"]});
+        if item["type"] == "function_call" {
+            let arguments = &item["arguments"];
+            let done = [("arguments", arguments), ("name", &item["name"])];
+            self.write(
+                "function_call_arguments.delta",
+                &place,
+                &[("delta", arguments)],
+            );
+            self.write("function_call_arguments.done", &place, &done);
+        } else if item["type"] == "message" {
+            for (index, part) in items(&item["content"]).enumerate() {
+                place["content_index"] = index.into();
+                self.write_part(&place, part);
+            }
+        }
+        self.write("output_item.done", &whole, &[("item", item)]);
+    }
+
+    fn write_part(&mut self, place: &Value, part: &Value) {
+        let (mut empty, is_text) = (part.clone(), part["type"] == "output_text");
+        if is_text {
+            empty["text"] = "".into();
+        }
+        self.write("content_part.added", place, &[("part", &empty)]);
+        if is_text {
+            let (text, logprobs) = (&part["text"], ("logprobs", &json!([])));
+            self.write("output_text.delta", place, &[("delta", text), logprobs]);
+            self.write("output_text.done", place, &[("text", text), logprobs]);
+        }
+        self.write("content_part.done", place, &[("part", part)]);
+    }
+}
+
+pub fn as_stream(response: Object) -> String {
+    let (response, nowhere) = (Value::from(response), json!({}));
+    let mut begun = response.clone();
+    begun["status"] = "in_progress".into();
+    begun["output"] = json!([]);
+    begun["usage"] = Value::Null;
+    let mut stream = Stream::default();
+    stream.write("created", &nowhere, &[("response", &begun)]);
+    stream.write("in_progress", &nowhere, &[("response", &begun)]);
+    for (index, item) in items(&response["output"]).enumerate() {
+        stream.write_item(index, item);
+    }
+    let end = match response["status"] == "incomplete" {
+        true => "incomplete",
+        false => "completed",
+    };
+    stream.write(end, &nowhere, &[("response", &response)]);
+    stream.text
+}
