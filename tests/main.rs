@@ -15,6 +15,7 @@ mod console;
 mod dashboards;
 mod database;
 mod docs;
+mod gateway;
 mod github;
 mod installation;
 mod knowledge;

@@ -20,7 +20,13 @@ const NO_CLUSTER: &str = concat!(
 
 /// Each of our programs, with the setting of its database, whose login it has there, and what it
 /// cannot do without else.
-const PROGRAMS: [(&str, &str, &str, Settings); 8] = [
+const PROGRAMS: [(&str, &str, &str, Settings); 9] = [
+    (
+        "devart-gateway",
+        "GATEWAY_DATABASE_URL",
+        "gateway",
+        &[("GATEWAY_BIND", NOWHERE)],
+    ),
     (
         "devart-api",
         "API_DATABASE_URL",
@@ -65,6 +71,7 @@ const PROGRAMS: [(&str, &str, &str, Settings); 8] = [
 fn url(db: &Database, login: &str) -> String {
     match login {
         "authenticator" => db.authenticator_url(),
+        "gateway" => db.gateway_url(),
         "realtime" => db.realtime_url(),
         bridge => db.bridge_url(bridge),
     }

@@ -66,5 +66,17 @@ async fn world() -> Result<Database> {
     .bind(agent.id)
     .execute(&db.owner)
     .await?;
+    sqlx::query(
+        r#"insert into devart.model_calls (
+            agent_id, service_id, model_asked, model_used, route, streamed, outcome, replayed, usage,
+            cost_usd, first_byte_ms, duration_ms)
+         select $1, $2, 'm', 'm', 'chat', false, 'succeeded', c.*
+         from (values (false, '{"input_token": 10, "output_token": 5}'::jsonb, 0.25, 100, 900),
+                      (true, null, 0, 0, 0)) c"#,
+    )
+    .bind(agent.id)
+    .bind(limited)
+    .execute(&db.owner)
+    .await?;
     Ok(db)
 }

@@ -111,6 +111,21 @@ const PANELS: &[(&str, &[Column])] = &[
         "Cost of sandboxes",
         &[("time", None), ("metric", None), ("usd", Some(0.5))],
     ),
+    (
+        "Model calls",
+        &[
+            ("model", None),
+            ("calls", Some(2.0)),
+            ("replayed", Some(1.0)),
+            ("refused", Some(0.0)),
+            ("failed", Some(0.0)),
+            ("uncached input tokens", Some(10.0)),
+            ("output tokens", Some(5.0)),
+            ("cost", Some(0.25)),
+            ("first byte p50", Some(100.0)),
+            ("duration p95", Some(900.0)),
+        ],
+    ),
 ];
 
 /// The last six hours.

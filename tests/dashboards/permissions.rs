@@ -21,6 +21,8 @@ const FORBIDDEN: &[&str] = &[
     "select idempotency_key from devart.charges",
     "select from devart.task_events",
     "select reason from devart.task_flags",
+    "select error from devart.model_calls",
+    "select from devart_private.model_messages",
     "select agent_id from devart.usage_days",
     "select from devart.service_usage",
     "select from devart.costs_by_kind()",

@@ -26,7 +26,7 @@ use crate::support::program;
 use crate::support::secrets::Secrets;
 
 /// What is secret of the record, or has a password in it, beside the logins of bridges.
-const SECRET: [&str; 11] = [
+const SECRET: [&str; 12] = [
     "SUPABASE_JWT_SECRET",
     "API_JWT_SIGNING_KEY",
     "GITHUB_WEBHOOK_SECRET",
@@ -37,6 +37,7 @@ const SECRET: [&str; 11] = [
     "API_SANDBOX_SECRET",
     "API_DATABASE_URL",
     "REALTIME_DATABASE_URL",
+    "GATEWAY_DATABASE_URL",
     "GRAFANA_POSTGRES_PASSWORD",
 ];
 
@@ -195,7 +196,7 @@ fn text(output: &Output) -> String {
 
 /// Settings of free ports.
 fn free_ports() -> Result<String> {
-    const NAMES: [&str; 15] = [
+    const NAMES: [&str; 17] = [
         "PG",
         "API",
         "RABBITMQ",
@@ -206,6 +207,8 @@ fn free_ports() -> Result<String> {
         "TELEGRAM_STAND_IN",
         "MAIL",
         "REALTIME",
+        "GATEWAY",
+        "MOCK_PROVIDER",
         "OPENAI_BRIDGE",
         "OPENAI_STAND_IN",
         "GITHUB_BRIDGE",

@@ -1,3 +1,5 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
+mod gateway;
+mod llama;
 mod rabbitmq;

@@ -1,8 +1,8 @@
 //! An example agent as a process of its own, from a signed delivery to a review on GitHub and the
 //! money that it spent.
 
-use anyhow::{Context, Result, ensure};
-use devart_mocks::{github, openai};
+use anyhow::{Result, ensure};
+use devart_mocks::github;
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -11,6 +11,7 @@ use super::python;
 use crate::support::Database;
 use crate::support::api::{Api, WEBHOOK_SECRET};
 use crate::support::budget::audit;
+use crate::support::gateway::{Gateway, MockProvider, add_model};
 use crate::support::github::{PAYLOAD, deliver, sign};
 use crate::support::github_bridge::GithubBridge;
 use crate::support::pull_request;
@@ -28,10 +29,13 @@ struct Reviewed {
     seen: Value,
 }
 
-/// Delivers a pull request to an agent with a service at these prices and this environment.
-async fn review(prices: &[(&str, Decimal)], environment: &[(&str, &str)]) -> Result<Reviewed> {
+/// Delivers a pull request to an agent that calls this model of the provider, or none.
+async fn review(provider: &MockProvider, model: Option<&str>) -> Result<Reviewed> {
     let db = Database::create().await?;
-    let api = Api::start(&db).await?;
+    let gateway = Gateway::start(&db, &provider.url).await?;
+    add_model(&db.owner, "mock", json!({})).await?;
+    let variables = [("GATEWAY_URL", gateway.url.as_str())];
+    let api = Api::start_with(&db.authenticator_url(), &variables).await?;
     let github = github::StandIn::start().await?;
     let _bridge = GithubBridge::start(&db, &github.url()).await?;
     pull_request::open(&db, &github.url(), PAYLOAD).await?;
@@ -41,25 +45,17 @@ async fn review(prices: &[(&str, Decimal)], environment: &[(&str, &str)]) -> Res
     )
     .fetch_one(&db.owner)
     .await?;
-    for (unit, usd) in prices {
-        sqlx::query("select devart.set_service_price($1, $2, $3)")
-            .bind(service_id)
-            .bind(unit)
-            .bind(usd)
-            .execute(&db.owner)
-            .await?;
-    }
     deliver(&api, "d", PAYLOAD, Some(sign(WEBHOOK_SECRET, PAYLOAD)?))
         .await?
         .expect(202);
 
     let output = python("examples/code_review")?
         .args(["agent.py", "--max-tasks", "1"])
-        .env_remove("OPENAI_BASE_URL")
+        .env("DEVART_MODEL", model.unwrap_or_default())
+        .env("NO_PROXY", "127.0.0.1")
         .env("DEVART_API_URL", &api.url)
         .env("DEVART_API_KEY", &agent.key)
         .env("DEVART_SERVICE_ID", service_id.to_string())
-        .envs(environment.iter().copied())
         .output()
         .await?;
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -90,7 +86,9 @@ async fn review(prices: &[(&str, Decimal)], environment: &[(&str, &str)]) -> Res
 
 #[tokio::test]
 async fn the_example_agent_reviews_a_signed_pull_request_and_pays_for_it() -> Result<()> {
-    let reviewed = review(&[], &[]).await?;
+    let provider = MockProvider::start(0).await?;
+    let reviewed = review(&provider, None).await?;
+    assert_eq!(provider.served().calls, 0);
     assert_eq!(reviewed.result["reviewer"], "rules");
     assert!(reviewed.spent_usd > Decimal::ZERO);
     let (reviews, checks) = (&reviewed.seen["reviews"], &reviewed.seen["checks"]);
@@ -103,24 +101,17 @@ async fn the_example_agent_reviews_a_signed_pull_request_and_pays_for_it() -> Re
 
 #[tokio::test]
 async fn the_example_agent_asks_a_model_and_pays_for_what_it_used() -> Result<()> {
-    let model = openai::StandIn::start().await?;
-    let finding = json!({"severity": "error", "message": "This greets nobody."});
-    model.say(&json!({"findings": [finding]}).to_string());
-    let price = Decimal::new(1, 5);
-    let prices = [("input_token", price), ("output_token", price)];
-    let url = model.url();
-    let environment = [("OPENAI_BASE_URL", &*url), ("OPENAI_API_KEY", "a key")];
-    let reviewed = review(&prices, &environment).await?;
-    let served = model.served();
-    let [question] = &served.questions[..] else {
-        panic!("it was asked {} times", served.questions.len());
-    };
-    assert!(question.contains("Title: "), "{question}");
-    assert_eq!(reviewed.spent_usd, price * Decimal::from(served.tokens));
-    let review = reviewed.seen["reviews"][0]["body"].as_str();
-    let review = review.context("the review's text")?;
-    assert!(review.contains("This greets nobody."), "{review}");
-    assert_eq!(reviewed.seen["checks"][0]["conclusion"], "failure");
+    let provider = MockProvider::start(0).await?;
+    let reviewed = review(&provider, Some("mock")).await?;
+    assert_eq!(reviewed.result["reviewer"], "mock and rules");
+    let served = provider.served();
+    assert_eq!(served.calls, 1);
+    let millionths = Decimal::from(served.input_tokens + 4 * served.output_tokens);
+    assert_eq!(reviewed.spent_usd, millionths * Decimal::new(1, 6));
+    let reviews = &reviewed.seen["reviews"];
+    assert_eq!(reviews.as_array().map(Vec::len), Some(1), "{reviews}");
+    let findings = reviewed.result["findings"].to_string();
+    assert!(!findings.contains("could not be read"), "{findings}");
     let stuck: i64 = sqlx::query_scalar("select count(*) from devart.stuck")
         .fetch_one(&reviewed.db.owner)
         .await?;

@@ -1,16 +1,22 @@
-//! What all suites share: one API on one database, for as long as this test process lives.
+//! What all suites share: one API and one gateway on one database, for as long as this test process
+//! lives.
 
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result};
+use devart_mocks::provider;
+use devart_stack::ports;
 use serde_json::json;
 use sqlx::PgPool;
 use tokio::sync::OnceCell;
 
-use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::database::Agent;
+use crate::support::gateway::{Gateway, add_model};
+use crate::support::http::Http;
+use crate::support::wait::eventually;
+use crate::support::{Database, program};
 
 /// What the Python tests are given, so that none has a reason to be skipped.
 pub struct Surroundings {
@@ -20,7 +26,11 @@ pub struct Surroundings {
     supervisor: String,
     /// For the template's own test, an agent that can do what its task requires.
     word_counter: Agent,
-    _guard: Child,
+    gateway: Gateway,
+    provider_url: String,
+    /// The mock provider, as a process: a task would end with the runtime of the first test.
+    _provider: Child,
+    _guards: [Child; 3],
 }
 
 impl Surroundings {
@@ -38,12 +48,33 @@ impl Surroundings {
             let person = db.person(role).await?;
             person.token().context("a person has a token")
         };
-        let api = Api::start(&db).await?;
+        let port = ports::any_free()?.to_string();
+        let provider_url = format!("http://127.0.0.1:{port}");
+        let provider = Command::new(program::path("devart")?)
+            .args(["stand-in", provider::PART, "--port", &port])
+            .stdout(Stdio::null())
+            .spawn()?;
+        let mock = Http::new(provider_url.clone());
+        eventually("the mock provider answers", async || {
+            mock.get("/served").await.ok()
+        })
+        .await;
+        let gateway = Gateway::start(&db, &provider_url).await?;
+        add_model(&db.owner, "mock", json!({})).await?;
+        let variables = [("GATEWAY_URL", gateway.url.as_str())];
+        let api = Api::start_with(&db.authenticator_url(), &variables).await?;
         Ok(Self {
             admin: token("admin").await?,
             supervisor: token("supervisor").await?,
             word_counter: db.agent(&["summarize"]).await?,
-            _guard: guard(&api)?,
+            _guards: [
+                guard(api.process_id())?,
+                guard(gateway.process_id())?,
+                guard(provider.id())?,
+            ],
+            gateway,
+            provider_url,
+            _provider: provider,
             api,
             db,
         })
@@ -51,13 +82,15 @@ impl Surroundings {
 
     /// The variables that the Python tests read; `broker` is the address of a virtual host without
     /// a bridge, whose queues are the tests' own.
-    pub fn variables<'a>(&'a self, broker: &'a str) -> [(&'static str, &'a str); 6] {
+    pub fn variables<'a>(&'a self, broker: &'a str) -> [(&'static str, &'a str); 8] {
         [
             ("DEVART_API_URL", &self.api.url),
             ("DEVART_ADMIN_TOKEN", &self.admin),
             ("DEVART_TOKEN", &self.supervisor),
             ("DEVART_API_KEY", &self.word_counter.key),
             ("DEVART_TEST_RABBITMQ_URL", broker),
+            ("DEVART_TEST_GATEWAY_URL", &self.gateway.url),
+            ("DEVART_TEST_MOCK_PROVIDER_URL", &self.provider_url),
             ("NO_PROXY", "127.0.0.1"),
         ]
     }
@@ -68,15 +101,15 @@ impl Surroundings {
     }
 }
 
-/// What is shared is never dropped: a shell that outlives this process, but only just, ends the API.
-fn guard(api: &Api) -> Result<Child> {
+/// What is shared is never dropped: a shell that outlives this process, but only just, ends it.
+fn guard(process_id: u32) -> Result<Child> {
     Command::new("sh")
         .args(["-c", r#"cat; kill -KILL "$0""#])
-        .arg(api.process_id().to_string())
+        .arg(process_id.to_string())
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .process_group(0)
         .spawn()
-        .context("starting the API's guard")
+        .context("starting a guard")
 }

@@ -29,6 +29,9 @@ pub const BRIDGE_PASSWORD: &str = "bridge-password-of-the-tests";
 /// Password of the login of devart-realtime.
 pub const REALTIME_PASSWORD: &str = "realtime-password-of-the-tests";
 
+/// Password of the login of devart-gateway.
+pub const GATEWAY_PASSWORD: &str = "gateway-password-of-the-tests";
+
 /// Password of Grafana's login.
 pub const GRAFANA_PASSWORD: &str = "grafana-password-of-the-tests";
 
@@ -73,6 +76,11 @@ impl Guarded {
     /// The connection string of devart-realtime.
     pub fn realtime_url(&self, database: &str) -> String {
         self.url_as("devart_realtime", REALTIME_PASSWORD, database)
+    }
+
+    /// The connection string of devart-gateway.
+    pub fn gateway_url(&self, database: &str) -> String {
+        self.url_as("devart_gateway", GATEWAY_PASSWORD, database)
     }
 
     /// The connection string of Grafana.
@@ -157,6 +165,7 @@ pub async fn migrate_with_logins(url: &str) -> Result<()> {
         (bridge_login("kubernetes"), BRIDGE_PASSWORD),
         ("devart_grafana".to_owned(), GRAFANA_PASSWORD),
         ("devart_realtime".to_owned(), REALTIME_PASSWORD),
+        ("devart_gateway".to_owned(), GATEWAY_PASSWORD),
     ] {
         devart_migrate::set_login_password(url, &login, &verifier::of(password))
             .await

@@ -80,6 +80,8 @@ impl Api {
             .env("API_DATABASE_URL", database_url)
             .env("SUPABASE_JWT_SECRET", JWT_SECRET)
             .env("GITHUB_WEBHOOK_SECRET", WEBHOOK_SECRET)
+            // Only passed on to agents.
+            .env("GATEWAY_URL", "http://gateway.invalid")
             .env("RUST_LOG", "warn")
             .envs(variables.iter().copied())
             .stdout(process_log::keep(port)?);

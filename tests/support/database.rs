@@ -119,6 +119,11 @@ impl Database {
         self.cluster.realtime_url(&self.name)
     }
 
+    /// The connection string of devart-gateway.
+    pub fn gateway_url(&self) -> String {
+        self.cluster.gateway_url(&self.name)
+    }
+
     /// The connection string of Grafana.
     pub fn grafana_url(&self) -> String {
         self.cluster.grafana_url(&self.name)

@@ -8,7 +8,7 @@
 //! | [`caller`] | who calls: claims and tokens of people and agents |
 //! | [`queue`] [`budget`] [`outbox_rows`] | tasks, money and messages, by SQL |
 //! | [`outbox`] | outbox workers in this process and as a process |
-//! | [`api`] [`bridge`] [`github_bridge`] [`local_runner`] [`realtime`] [`telegram`] | our services as processes; [`program`] finds and stops them |
+//! | [`api`] [`bridge`] [`gateway`] [`github_bridge`] [`local_runner`] [`realtime`] [`telegram`] | our services as processes; [`program`] finds and stops them |
 //! | [`http`] [`tls`] | a client, and TLS in front of a server |
 //! | [`hosts`] | names that lead where a test wants, for one program |
 //! | [`issuer`] | somebody else who signs tokens and publishes the keys |
@@ -42,6 +42,7 @@ pub mod database;
 pub mod dice;
 pub mod documents;
 pub mod functions;
+pub mod gateway;
 pub mod github;
 pub mod github_bridge;
 pub mod grafana;

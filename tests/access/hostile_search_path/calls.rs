@@ -359,6 +359,23 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "update devart.tasks set is_flagged = true where title = 'open'"),
     ("authenticated", "select devart.unflag_task(t.id, 'why') from devart.tasks t where t.title = 'open'"),
     ("service_role", "delete from devart.service_registry where name = 'third'"),
+    // models
+    ("authenticated", "select devart.add_model('gpt-4o'), devart.model_call_bodies('{agent}')"),
+    ("service_role", "select devart.start_task((devart.create_task('calls a model')).id, '{agent}')"),
+    ("devart_owner", "select devart_private.finish_model_call(c.id, '{\"input_token\": 1, \"other\": 1}',
+            '{\"outcome\": \"succeeded\", \"estimated\": false, \"cut_by_cap\": false}',
+            array[c.id], '{1}', '{}', '{}', '{}'), devart_private.renew_model_calls(array[c.id], 60),
+            devart_private.gateway_models(null, k.key_id, k.key_sha256)
+        from devart_private.agent_api_keys k, devart_private.begin_model_call(
+            null, k.key_id, k.key_sha256, 'gpt-4o', 'chat', false, null, 'input_token', 1, 1, 1, 1,
+            '{\"openai\": 1}', '{}', false, 60) b,
+            pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid), lateral (select a.call_id as id) c
+        where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
+    ("service_role", "select devart.gateway_token(t.id, l.token), devart.complete_task(t.id, l.token)
+        from devart.tasks t, devart_private.unseal_lease_token(t.lease_token) l (token)
+        where t.title = 'calls a model'"),
+    ("authenticated", "select devart.remove_model(m.id) from devart.models m"),
+    ("service_role", "insert into devart.budgets (scope, budget_usd) values ('total', 1000000)"),
     // the API and time
     ("authenticator", "select devart_private.begin_idempotent('p', 'k', '\\x00')"),
     ("authenticator", "select devart_private.finish_idempotent('p', 'k', 200, '{}')"),

@@ -123,6 +123,12 @@ impl World {
              insert into devart_private.sandbox_identities (sandbox_id, lease_token, attempt)
              select s.id, t.lease_token, t.attempt
              from devart.agent_sandboxes s join devart.tasks t on t.id = s.task_id;
+             insert into devart.models select id, 'p', 'u' from devart.service_registry;
+             insert into devart.model_calls (
+                 id, task_id, agent_id, service_id, model_asked, model_used, route, streamed)
+             select id, id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where title = 'own';
+             insert into devart_private.model_bodies (call_id, day, known_messages)
+             select id, current_date, 0 from devart.model_calls;
              insert into devart.sandbox_uses (sandbox_id, actor, action)
              select id, 'somebody', 'logs' from devart.agent_sandboxes",
         )
@@ -561,6 +567,14 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "take_telegram_update",
         "telegram_question_shown",
     ];
+    let gateway = [
+        "begin_model_call",
+        "finish_model_call",
+        "gateway_models",
+        "is_ready",
+        "readiness",
+        "renew_model_calls",
+    ];
     let realtime = ["is_ready", "readiness", "realtime_view"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {
         names.iter().map(|name| format!("{role} {name}")).collect()
@@ -575,6 +589,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         login("devart_bridge_openai", &openai),
         login("devart_bridge_rabbitmq", &rabbitmq),
         login("devart_bridge_telegram", &telegram),
+        login("devart_gateway", &gateway),
         login("devart_realtime", &realtime),
     ];
     assert_eq!(granted, expected.concat());

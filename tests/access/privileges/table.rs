@@ -827,6 +827,23 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.child_of_earlier_attempt('{own}', 'k')",
         "-++++++++++",
     ),
+    // models
+    ("read: select from devart.models", "-+++----++-"),
+    ("read: select from devart.model_status", "-+++----++-"),
+    ("read: select from devart.model_catalog", "-+++----++-"),
+    ("read: select from devart.model_calls", "-++++--+++-"),
+    (
+        "read: select from devart.model_call_bodies('{own}')",
+        "-++++--+++-",
+    ),
+    ("select devart.add_model('gpt-4o')", "---+-----+-"),
+    ("select devart.remove_model('{service}')", "---+-----+-"),
+    (
+        "select devart.gateway_token('{own}', '{token}')",
+        "----+--+---",
+    ),
+    ("update devart.models set provider = 'other'", "-----------"),
+    ("delete from devart.model_calls", "-----------"),
 ];
 
 /// What of the above Grafana may, too: nothing but reading what its dashboards are made of.
@@ -847,4 +864,5 @@ pub const GRAFANA_MAY: &[&str] = &[
     "read: select from devart.expected_hours",
     "read: select from devart.spending_forecast",
     "read: select from devart.task_flags",
+    "read: select from devart.model_calls",
 ];

@@ -42,6 +42,7 @@ async fn sessions(world: &World) -> Result<Vec<(&'static str, PgConnection)>> {
         ("the bridge to GitHub", db.bridge_url("github")),
         ("whoever makes sandboxes", db.bridge_url("kubernetes")),
         ("whoever tells pages of changes", db.realtime_url()),
+        ("the gateway", db.gateway_url()),
         ("Grafana", db.grafana_url()),
     ] {
         sessions.push((name, PgConnection::connect(&url).await?));

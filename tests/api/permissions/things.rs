@@ -113,6 +113,17 @@ const SINGLE: &[(&str, &str)] = &[
          values ('command', 'ls', 1, now() + interval '1 day', $1) returning id::text",
     ),
     (
+        "{model}",
+        "select devart.add_model($1::uuid::text, upstream => 'gpt-4o')::text",
+    ),
+    (
+        "{call}",
+        "insert into devart.model_calls (
+             task_id, agent_id, service_id, model_asked, model_used, route, streamed)
+         select id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where id = $1
+         returning id::text",
+    ),
+    (
         "{budget}",
         "insert into devart.budgets (scope, scope_id, budget_usd) values ('user', $1, 5)
          returning id::text",

@@ -57,6 +57,10 @@ impl BenchCluster {
         self.cluster.realtime_url(self.database)
     }
 
+    pub fn gateway_url(&self) -> String {
+        self.cluster.gateway_url(self.database)
+    }
+
     pub fn bridge_url(&self, bridge: &str) -> String {
         self.cluster.bridge_url(bridge, self.database)
     }

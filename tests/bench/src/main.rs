@@ -26,6 +26,7 @@ enum Scenario {
     Create,
     CreateByApi,
     Budget,
+    Gateway,
     Deferred,
     Backlog,
     Finished,
@@ -57,6 +58,9 @@ struct Arguments {
     /// Compares with an earlier devart in `budget`: the URL of an empty database of it.
     #[arg(long, value_name = "URL")]
     before: Option<String>,
+    /// Compares with LiteLLM in `gateway`: its program `litellm`.
+    #[arg(long, value_name = "PROGRAM", env = "LITELLM")]
+    litellm: Option<std::path::PathBuf>,
 }
 
 #[tokio::main]
@@ -82,6 +86,10 @@ async fn main() -> Result<()> {
         scenarios::budget::run(&cluster, arguments.seconds, &mut report)?;
         let before = arguments.before.as_deref();
         scenarios::costly::run(&cluster, before, arguments.seconds, &mut report).await?;
+    }
+    if chosen(Scenario::Gateway) {
+        let litellm = arguments.litellm.as_deref();
+        scenarios::gateway::run(&cluster, arguments.seconds, litellm, &mut report).await?;
     }
     if chosen(Scenario::Workflow) {
         scenarios::workflow::run(&cluster, arguments.seconds, &mut report)?;

@@ -23,6 +23,12 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("reset_setting.key", "'retry_base_seconds'"),
     ("usage_by.groups", "'{day}'"),
     ("unflag_task.task_id", "<flagged task.id>"),
+    // models
+    ("add_model.provider", "'openai'"),
+    ("add_model.upstream", "'gpt-4o'"),
+    ("add_model.fallback", "null"),
+    ("model_id", "<model.id>"),
+    ("call_id", "<model call.id>"),
     // people and pages
     ("invite_user.email", "'guest@example.org'"),
     ("remove_user.user_id", "<guest.id>"),

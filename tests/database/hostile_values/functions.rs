@@ -43,6 +43,7 @@ enum Who {
     Bridge(&'static str),
     Grafana,
     Realtime,
+    Gateway,
     /// The login of the API and PostgREST, which has taken on no role.
     Authenticator,
 }
@@ -308,6 +309,7 @@ async fn session(world: &World, who: Who) -> Result<PgConnection> {
         Who::Bridge(bridge) => PgConnection::connect(&db.bridge_url(bridge)).await?,
         Who::Grafana => PgConnection::connect(&db.grafana_url()).await?,
         Who::Realtime => PgConnection::connect(&db.realtime_url()).await?,
+        Who::Gateway => PgConnection::connect(&db.gateway_url()).await?,
         Who::Authenticator => PgConnection::connect(&db.authenticator_url()).await?,
     };
     let role = match who {
@@ -349,6 +351,7 @@ async fn everybody(world: &World) -> Result<Vec<Who>> {
         Who::Bridge("kubernetes"),
         Who::Grafana,
         Who::Realtime,
+        Who::Gateway,
         Who::Authenticator,
     ])
 }

@@ -3,7 +3,11 @@
 with named (kind, thing) as (
     select 'service', jsonb_build_object('id', s.id, 'price_id', p.id)
     from devart.service_registry s join devart.service_prices p on p.service_id = s.id
-    where p.unit <> 'request'
+    where p.unit in ('other', 'more')
+    union all
+    select 'model', jsonb_build_object('id', m.id) from devart.models m
+    union all
+    select 'model call', jsonb_build_object('id', c.id) from devart.model_calls c
     union all
     select 'charge', jsonb_build_object('charge_id', c.id)
     from devart.charges c where c.kind = 'settle'

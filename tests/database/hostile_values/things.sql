@@ -124,3 +124,10 @@ begin
     end loop;
 end
 $$;
+
+-- Models, and calls of them
+select devart.add_model('model ' || n, upstream => 'gpt-4o') from generate_series(1, 30) n;
+insert into devart.model_calls (
+    task_id, agent_id, service_id, model_asked, model_used, route, streamed, outcome)
+select t.id, t.agent_id, t.id, 'm', 'm', 'chat', false, 'refused'
+from devart.tasks t where t.status = 'IN_PROGRESS';

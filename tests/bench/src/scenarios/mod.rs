@@ -10,6 +10,7 @@ pub mod create_by_api;
 pub mod deferred;
 pub mod drain;
 pub mod finished;
+pub mod gateway;
 pub mod knowledge;
 pub mod lists;
 pub mod long_transaction;

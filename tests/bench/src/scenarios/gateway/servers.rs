@@ -1,0 +1,113 @@
+//! The mock provider, the gateway and LiteLLM, each as a process on the loopback interface.
+
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use devart_kit::{descriptors, http_client};
+use devart_stack::ports;
+use devart_tests::wait::within;
+use serde_json::json;
+
+use crate::cluster::BenchCluster;
+
+pub const LITELLM_KEY: &str = "sk-a-key-of-the-benchmark-that-is-long-enough";
+
+/// A running server; dropping it ends it.
+pub struct Server {
+    pub child: Child,
+    pub url: String,
+}
+
+impl Server {
+    pub async fn mock_provider() -> Result<Self> {
+        // Inherited: it and this process hold a thousand connections each.
+        descriptors::raise_limit();
+        let (port, mut command) = (ports::any_free()?, own_program("devart")?);
+        command.args(["stand-in", "mock-provider", "--port", &port.to_string()]);
+        Self::start(command, port, "/served").await
+    }
+
+    pub async fn gateway(cluster: &BenchCluster, provider: &Self) -> Result<Self> {
+        let (port, mut command) = (ports::any_free()?, own_program("devart-gateway")?);
+        command
+            .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
+            .env("GATEWAY_DATABASE_URL", cluster.gateway_url())
+            .env("GATEWAY_PROVIDER_MOCK_URL", &provider.url);
+        Self::start(command, port, "/readyz").await
+    }
+
+    /// With its Rust front, and without a database: it enforces no budget and records nothing.
+    pub async fn litellm(program: &Path, provider: &Self) -> Result<Self> {
+        let model = |name: &str, model: &str, base: String| {
+            let parameters = json!({"model": model, "api_base": base, "api_key": "none"});
+            json!({"model_name": name, "litellm_params": parameters})
+        };
+        let config = json!({
+            "model_list": [
+                model("bench", "openai/gpt-4o", format!("{}/v1", provider.url)),
+                model("bench-messages", "anthropic/claude-sonnet-4-5", provider.url.clone()),
+            ],
+            "general_settings": {"master_key": LITELLM_KEY},
+        });
+        let port = ports::any_free()?;
+        // JSON is YAML.
+        let file = std::env::temp_dir().join(format!("devart-bench-litellm-{port}.yaml"));
+        std::fs::write(&file, config.to_string())?;
+        let mut command = Command::new(program);
+        command
+            .args([
+                "--host",
+                "127.0.0.1",
+                "--port",
+                &port.to_string(),
+                "--config",
+            ])
+            .arg(&file)
+            .env_clear()
+            .env("PATH", "/usr/bin:/bin")
+            .env("LITELLM_RUST_FIRST", "true")
+            .env("LITELLM_OFFLINE_MODE", "true")
+            .env("LITELLM_LOCAL_MODEL_COST_MAP", "true");
+        let server = Self::start(command, port, "/health/liveliness").await;
+        std::fs::remove_file(file)?;
+        server
+    }
+
+    async fn start(mut command: Command, port: u16, probe: &str) -> Result<Self> {
+        let name = command.get_program().display().to_string();
+        let child = command.stdout(Stdio::null()).spawn();
+        let mut server = Self {
+            child: child.with_context(|| format!("starting {name}"))?,
+            url: format!("http://127.0.0.1:{port}"),
+        };
+        let client = http_client::local().build()?;
+        within(
+            Duration::from_secs(300),
+            &format!("{name} answers"),
+            async || {
+                let ended = server.child.try_wait().expect("it is our child");
+                assert!(ended.is_none(), "{name} ended: {ended:?}");
+                let response = client.get(format!("{}{probe}", server.url)).send().await;
+                response.ok()?.error_for_status().ok()
+            },
+        )
+        .await;
+        Ok(server)
+    }
+}
+
+fn own_program(name: &str) -> Result<Command> {
+    let mut command = Command::new(std::env::current_exe()?.with_file_name(name));
+    command.env_clear();
+    Ok(command)
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        // SAFETY: the child is ours and was not waited for. With SIGTERM LiteLLM ends its workers.
+        unsafe { libc::kill(self.child.id() as i32, libc::SIGTERM) };
+        let _ = self.child.wait();
+    }
+}

@@ -1,0 +1,166 @@
+//! The model gateway, with the mock provider behind it.
+
+mod bad_input;
+mod budgets;
+mod clients;
+mod crashes;
+mod models;
+mod outcomes;
+mod record;
+mod replay;
+
+use anyhow::{Context, Result};
+use reqwest::Method;
+use rust_decimal::Decimal;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::support::gateway::{Gateway, MockProvider, add_model};
+use crate::support::http::{Answer, Http};
+use crate::support::queue::{self, Claim};
+use crate::support::wait::eventually;
+use crate::support::{Agent, Database};
+
+const CHAT: &str = "/v1/chat/completions";
+const RESPONSES: &str = "/v1/responses";
+const MESSAGES: &str = "/v1/messages";
+const ROUTES: [&str; 3] = [CHAT, RESPONSES, MESSAGES];
+
+/// A gateway with the model `smart`, and an agent.
+struct World {
+    gateway: Gateway,
+    provider: MockProvider,
+    agent: Agent,
+    /// A client with the agent's key.
+    client: Http,
+    smart: Uuid,
+    db: Database,
+}
+
+impl World {
+    async fn start() -> Result<Self> {
+        Self::start_with(&[]).await
+    }
+
+    async fn start_with(variables: &[(&str, &str)]) -> Result<Self> {
+        let db = Database::create().await?;
+        db.set("lease_seconds", json!(3600)).await?;
+        let (provider, agent) = (MockProvider::start(0).await?, db.agent(&[]).await?);
+        let gateway = Gateway::start_with(&db, &provider.url, variables).await?;
+        Ok(Self {
+            smart: add_model(&db.owner, "smart", json!({})).await?,
+            client: gateway.http.with_token(&agent.key),
+            gateway,
+            provider,
+            agent,
+            db,
+        })
+    }
+
+    /// Adds or changes a model.
+    async fn model(&self, name: &str, arguments: Value) -> Result<Uuid> {
+        add_model(&self.db.owner, name, arguments).await
+    }
+
+    /// A new task that the agent has claimed, and a client with its token.
+    async fn task(&self) -> Result<(Claim, Http)> {
+        queue::create(&self.db.owner, json!({"title": "t"})).await?;
+        self.claim().await
+    }
+
+    async fn claim(&self) -> Result<(Claim, Http)> {
+        let claim = queue::claim(&self.db.owner, self.agent.id).await?;
+        let claim = claim.context("a task to claim")?;
+        let token: String = sqlx::query_scalar("select devart.gateway_token($1, $2)")
+            .bind(claim.task_id)
+            .bind(claim.lease_token)
+            .fetch_one(&self.db.owner)
+            .await?;
+        Ok((claim, self.gateway.http.with_token(&token)))
+    }
+
+    /// The next attempt, after the lease of this one has expired.
+    async fn after_crash(&self, claim: &Claim) -> Result<(Claim, Http)> {
+        queue::expire_lease(&self.db.owner, claim.task_id).await?;
+        self.db.maintain().await?;
+        self.claim().await
+    }
+
+    /// All calls, oldest first, once none is running.
+    async fn calls(&self) -> Vec<Value> {
+        eventually("no call is running", async || {
+            let all = "select to_jsonb(c) from devart.model_calls c order by c.created_at";
+            let calls: Vec<Value> = sqlx::query_scalar(all)
+                .fetch_all(&self.db.owner)
+                .await
+                .ok()?;
+            calls
+                .iter()
+                .all(|it| it["outcome"] != "running")
+                .then_some(calls)
+        })
+        .await
+    }
+
+    async fn last_call(&self) -> Value {
+        self.calls().await.pop().expect("a call")
+    }
+
+    /// What the ledger has as spent. Nothing may be held.
+    async fn spent(&self) -> Result<Decimal> {
+        let (spent, held): (Decimal, Decimal) =
+            sqlx::query_as("select sum(spent_usd), sum(held_usd) from devart.service_registry")
+                .fetch_one(&self.db.owner)
+                .await?;
+        assert_eq!(held, Decimal::ZERO, "money is still held");
+        Ok(spent)
+    }
+
+    /// What the provider has served, at the default prices.
+    fn served_usd(&self) -> Decimal {
+        let served = self.provider.served();
+        Decimal::new((served.input_tokens + 4 * served.output_tokens) as i64, 6)
+    }
+
+    /// The body of the provider's latest request.
+    fn sent(&self) -> Value {
+        let latest = self.provider.latest().expect("a request");
+        serde_json::from_slice(&latest.body).expect("JSON")
+    }
+}
+
+/// A request to `smart` in the route's format.
+fn request(route: &str, text: &str) -> Value {
+    let messages = json!([{"role": "user", "content": text}]);
+    match route {
+        RESPONSES => json!({"model": "smart", "input": messages}),
+        MESSAGES => json!({"model": "smart", "messages": messages, "max_tokens": 128_000}),
+        _ => json!({"model": "smart", "messages": messages}),
+    }
+}
+
+/// The request with further or other members.
+fn with(mut request: Value, members: Value) -> Value {
+    for (name, value) in members.as_object().expect("an object") {
+        request[name] = value.clone();
+    }
+    request
+}
+
+fn streamed(route: &str, text: &str) -> Value {
+    with(request(route, text), json!({"stream": true}))
+}
+
+async fn chat(client: &Http, text: &str) -> Result<Answer> {
+    client.post(CHAT, request(CHAT, text)).await
+}
+
+/// A stream of which the first chunk has arrived.
+async fn open_stream(client: &Http, route: &str, text: &str) -> Result<reqwest::Response> {
+    let sent = client
+        .request(Method::POST, route)
+        .json(&streamed(route, text));
+    let mut response = sent.send().await?.error_for_status()?;
+    response.chunk().await?.context("a first chunk")?;
+    Ok(response)
+}

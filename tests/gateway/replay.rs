@@ -1,0 +1,120 @@
+//! Pay once: when a later attempt gets a stored response, and when the model is asked again.
+
+use anyhow::Result;
+use serde_json::json;
+
+use super::*;
+
+fn is_replay(answer: &Answer) -> bool {
+    assert_eq!(answer.status, 200, "{}", answer.said());
+    answer.header("x-devart-replayed") == "true"
+}
+
+#[tokio::test]
+async fn after_a_lost_lease_a_response_is_replayed_streamed_or_not_as_asked() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    let mut originals = Vec::new();
+    for route in ROUTES {
+        originals.push(
+            client
+                .post(route, request(route, "mock:say=one two"))
+                .await?,
+        );
+        client
+            .post(route, streamed(route, "mock:say=three four"))
+            .await?;
+    }
+    let (_, client) = world.after_crash(&claim).await?;
+    for route in ROUTES {
+        let changed = json!({"metadata": {"run": "2"}, "user": "u"});
+        let stream = client
+            .post(route, with(streamed(route, "mock:say=one two"), changed))
+            .await?;
+        assert!(
+            is_replay(&stream) && stream.text.contains("one two"),
+            "{}",
+            stream.text
+        );
+        assert_eq!(stream.header("content-type"), "text/event-stream");
+        let whole = client
+            .post(route, request(route, "mock:say=three four"))
+            .await?;
+        assert!(is_replay(&whole) && whole.body.to_string().contains("three four"));
+        assert_eq!(whole.header("x-devart-cost-usd"), "0");
+    }
+    let (_, client) = world.after_crash(&claim).await?;
+    for (route, original) in ROUTES.into_iter().zip(originals) {
+        let again = client
+            .post(route, request(route, "mock:say=one two"))
+            .await?;
+        assert_eq!(again.text, original.text);
+    }
+    assert_eq!(world.provider.served().calls, 6);
+    assert_eq!(world.spent().await?, world.served_usd());
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_nth_identical_request_gets_the_nth_response() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    for reply in ["first", "second"] {
+        world
+            .model("smart", json!({"upstream": format!("mock:say={reply}")}))
+            .await?;
+        assert!(!is_replay(&chat(&client, "Hi").await?));
+    }
+    let (_, client) = world.after_crash(&claim).await?;
+    assert!(!is_replay(&chat(&client, "Another request").await?));
+    for reply in ["first Hi", "second Hi"] {
+        let answer = chat(&client, "Hi").await?;
+        assert!(is_replay(&answer));
+        assert_eq!(answer.body["choices"][0]["message"]["content"], reply);
+    }
+    assert!(!is_replay(&chat(&client, "Hi").await?));
+    assert!(
+        !is_replay(&chat(&world.task().await?.1, "Hi").await?),
+        "another task"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn after_a_reported_failure_or_a_manual_retry_the_model_is_asked_again() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    chat(&client, "Hi").await?.expect(200);
+    queue::fail(&world.db.owner, &claim, true).await?;
+    queue::make_due(&world.db.owner, claim.task_id).await?;
+    world.db.maintain().await?;
+    let (claim, client) = world.claim().await?;
+    assert!(!is_replay(&chat(&client, "Hi").await?));
+    queue::fail(&world.db.owner, &claim, false).await?;
+    sqlx::query("select devart.retry_task($1)")
+        .bind(claim.task_id)
+        .execute(&world.db.owner)
+        .await?;
+    assert!(!is_replay(&chat(&world.claim().await?.1, "Hi").await?));
+    assert_eq!(world.provider.served().calls, 3);
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_attempt_waits_for_the_call_that_the_last_one_left_running() -> Result<()> {
+    let world = World::start().await?;
+    // With a service, the end of an attempt ends the task's other holds.
+    queue::create(
+        &world.db.owner,
+        json!({"title": "t", "service_id": world.smart}),
+    )
+    .await?;
+    let (claim, client) = world.claim().await?;
+    let text = "mock:tokens=40 mock:delay=50";
+    drop(open_stream(&client, CHAT, text).await?);
+    let (_, client) = world.after_crash(&claim).await?;
+    assert!(is_replay(&chat(&client, text).await?));
+    assert_eq!(world.provider.served().calls, 1);
+    assert_eq!(world.spent().await?, world.served_usd());
+    Ok(())
+}
