@@ -42,6 +42,8 @@ struct Field {
     to: u32,
     /// Names of the values, from the lowest on.
     names: &'static [&'static str],
+    /// The length of its cycle, if a range may wrap around, as in `FRI-MON` or `22-2`.
+    cycle: Option<u32>,
 }
 
 const FIELDS: [Field; 5] = [
@@ -49,24 +51,28 @@ const FIELDS: [Field; 5] = [
         name: "minute",
         from: 0,
         to: 59,
+        cycle: None,
         names: &[],
     },
     Field {
         name: "hour",
         from: 0,
         to: 23,
+        cycle: Some(24),
         names: &[],
     },
     Field {
         name: "day of the month",
         from: 1,
         to: 31,
+        cycle: None,
         names: &[],
     },
     Field {
         name: "month",
         from: 1,
         to: 12,
+        cycle: Some(12),
         names: &[
             "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
         ],
@@ -75,6 +81,7 @@ const FIELDS: [Field; 5] = [
         name: "weekday",
         from: 0,
         to: 7,
+        cycle: Some(7),
         names: &["sun", "mon", "tue", "wed", "thu", "fri", "sat"],
     },
 ];
@@ -96,7 +103,9 @@ impl Cron {
             "@yearly" | "@annually" => "0 0 1 1 *",
             text => text,
         };
-        let texts: Vec<&str> = text.split_ascii_whitespace().collect();
+        // Quartz and EventBridge write `?` for any day.
+        let texts = text.split_ascii_whitespace();
+        let texts: Vec<&str> = texts.map(|it| if it == "?" { "*" } else { it }).collect();
         if texts.len() != FIELDS.len() {
             return Err(CronError::Fields);
         }
@@ -171,8 +180,13 @@ impl Field {
                 (value, if step.is_some() { self.to } else { value })
             }
         };
-        let values = (from..=to).step_by(step.unwrap_or(1) as usize);
-        (from <= to).then(|| values.fold(0, |set, value| set | 1 << value))
+        let end = if from <= to { to } else { to + self.cycle? };
+        let values = (from..=end).step_by(step.unwrap_or(1) as usize);
+        let values = values.map(|value| match self.cycle {
+            Some(cycle) if value > self.to => value - cycle,
+            _ => value,
+        });
+        Some(values.fold(0, |set, value| set | 1 << value))
     }
 
     fn value(&self, text: &str) -> Option<u32> {
@@ -258,6 +272,22 @@ mod tests {
         assert_eq!(next("0 0 * * 5", YEAR_2026), DAY);
         assert_eq!(next("0 0 * * 7", YEAR_2026), 3 * DAY);
         assert_eq!(next("0 0 13 * *", YEAR_2026), 12 * DAY);
+    }
+
+    #[test]
+    fn a_range_of_weekdays_months_or_hours_may_wrap_around() {
+        for (range, list) in [
+            ("0 0 * * SAT-SUN", "0 0 * * 6,0"),
+            ("0 0 * * MON-SUN", "0 0 * * *"),
+            ("0 0 * * fri-mon", "0 0 * * 5,6,0,1"),
+            ("0 0 * * 5-2/2", "0 0 * * 5,0,2"),
+            ("0 0 * NOV-FEB *", "0 0 * 11,12,1,2 *"),
+            ("0 22-2 * * *", "0 22,23,0,1,2 * * *"),
+            ("0 9 ? * MON", "0 9 * * 1"),
+        ] {
+            let expected = Cron::parse(list).expect("a list");
+            assert_eq!(Cron::parse(range), Ok(expected), "{range}");
+        }
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Rendering of task templates: `{{ variables.name }}`, `{{ tasks.key.result.field }}`.
 //!
-//! A placeholder is a path through a JSON document, and nothing else: no expressions, no filters,
-//! no loops, so that whoever may write a template cannot make the database compute for ever.
+//! The caller decides what a placeholder means: a path through a JSON document, or in a workflow an
+//! expression (`workflow::placeholder`). There are no statements and no loops.
+
+use std::borrow::Cow;
 
 use serde_json::Value;
 
@@ -12,11 +14,16 @@ const MAX_BYTES: usize = crate::json::MAX_TASK_BYTES;
 /// Of a path in a message.
 const MAX_TOLD_CHARS: usize = 100;
 
+/// How far the end of a placeholder with quotes or braces in it is looked for.
+const MAX_SCANNED_BYTES: usize = 2_048;
+
 /// Why a template could not be rendered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TemplateError {
     /// The path of the placeholder.
     UnknownVariable(String),
+    /// An expression, and the rest of a sentence that says why it has no value.
+    Expression(String, String),
     /// The character, from 1 on, at which a placeholder begins that does not end.
     Unclosed(usize),
     /// The character, from 1 on, at which a placeholder without a path begins.
@@ -32,6 +39,10 @@ impl From<TemplateError> for ArgumentError {
             TemplateError::UnknownVariable(path) => {
                 let path: String = path.chars().take(MAX_TOLD_CHARS).collect();
                 format!("has an unknown variable: {path}")
+            }
+            TemplateError::Expression(text, problem) => {
+                let text: String = text.chars().take(MAX_TOLD_CHARS).collect();
+                format!("has the placeholder {{{{ {text} }}}}, which {problem}")
             }
             TemplateError::Unclosed(at) => format!("has a {{{{ without }}}} at character {at}"),
             TemplateError::Empty(at) => format!("has an empty placeholder at character {at}"),
@@ -50,14 +61,17 @@ impl From<TemplateError> for ArgumentError {
 /// [`TemplateError`], naming the placeholder that is unknown, empty or not closed;
 /// [`TemplateError::TooLong`] as soon as there is too much.
 pub fn render(template: &str, variables: &Value) -> Result<String, TemplateError> {
-    let in_variables = |path: &str| {
-        walk(path, variables).or_else(|| walk(path.strip_prefix("variables.")?, variables))
-    };
-    render_with(template, &in_variables)
+    render_with(template, &|path| variable(path, variables))
 }
 
-/// What a path in a placeholder names; `None` when it names nothing.
-pub type LookUp<'l, 'v> = &'l dyn Fn(&str) -> Option<&'v Value>;
+fn variable<'v>(path: &str, variables: &'v Value) -> Result<Cow<'v, Value>, TemplateError> {
+    let value = walk(path, variables).or_else(|| walk(path.strip_prefix("variables.")?, variables));
+    let value = value.ok_or_else(|| TemplateError::UnknownVariable(path.to_owned()));
+    value.map(Cow::Borrowed)
+}
+
+/// The value of a placeholder, given the text between its braces.
+pub type LookUp<'l, 'v> = &'l dyn Fn(&str) -> Result<Cow<'v, Value>, TemplateError>;
 
 /// As [`render`], with values from elsewhere.
 ///
@@ -71,7 +85,7 @@ pub fn render_with(template: &str, look_up: LookUp) -> Result<String, TemplateEr
     for piece in Pieces::of(template) {
         match piece? {
             Piece::Text(text) => rendered.push_str(text),
-            Piece::Placeholder(path) => push_value(&mut rendered, find(path, look_up)?),
+            Piece::Placeholder(path) => push_value(&mut rendered, &*look_up(path)?),
         }
         if rendered.len() > MAX_BYTES {
             return Err(TemplateError::TooLong);
@@ -98,9 +112,9 @@ fn render_member(
     Ok(match template {
         Value::String(text) => match only_placeholder(text) {
             Some(path) => {
-                let value = find(path, look_up)?;
+                let value = look_up(path)?;
                 spend(left, || value.to_string().len())?;
-                value.clone()
+                value.into_owned()
             }
             None => {
                 let text = render_with(text, look_up)?;
@@ -129,7 +143,7 @@ fn spend(left: &mut usize, bytes: impl FnOnce() -> usize) -> Result<(), Template
     Ok(())
 }
 
-/// The paths of a template's placeholders, in their order.
+/// The texts of a template's placeholders, in their order.
 ///
 /// # Errors
 /// [`TemplateError::Unclosed`] and [`TemplateError::Empty`].
@@ -143,13 +157,45 @@ pub fn paths(template: &str) -> Result<Vec<&str>, TemplateError> {
 }
 
 fn only_placeholder(text: &str) -> Option<&str> {
-    let path = text.trim().strip_prefix("{{")?.strip_suffix("}}")?.trim();
-    let is_one = !path.is_empty() && !path.contains("{{") && !path.contains("}}");
-    is_one.then_some(path)
+    let mut pieces = Pieces::of(text.trim());
+    match (pieces.next(), pieces.next()) {
+        (Some(Ok(Piece::Placeholder(text))), None) => Some(text),
+        _ => None,
+    }
 }
 
-fn find<'v>(path: &str, look_up: LookUp<'_, 'v>) -> Result<&'v Value, TemplateError> {
-    look_up(path).ok_or_else(|| TemplateError::UnknownVariable(path.to_owned()))
+/// The first Jinja statement in a template, such as `{% if x %}`. It is rendered as plain text.
+pub fn statement(template: &str) -> Option<&str> {
+    Pieces::of(template).find_map(|piece| {
+        let Ok(Piece::Text(text)) = piece else {
+            return None;
+        };
+        let text = &text[text.find("{%")?..];
+        Some(&text[..text.find("%}")? + 2])
+    })
+}
+
+/// Where the `}}` is that ends a placeholder: the first one outside of strings and objects.
+fn closing_braces(inside: &str) -> Option<usize> {
+    let bytes = inside.as_bytes();
+    let (mut quote, mut depth, mut at) = (None, 0_usize, 0);
+    while at < bytes.len().min(MAX_SCANNED_BYTES) {
+        match (quote, bytes[at]) {
+            (Some(_), b'\\') => at += 1,
+            (Some(open), byte) if open == byte => quote = None,
+            (Some(_), _) => (),
+            // An apostrophe in a key starts no string.
+            (None, byte @ (b'\'' | b'"')) if at == 0 || !bytes[at - 1].is_ascii_alphanumeric() => {
+                quote = Some(byte);
+            }
+            (None, b'{') => depth += 1,
+            (None, b'}') if depth > 0 => depth -= 1,
+            (None, b'}') if bytes.get(at + 1) == Some(&b'}') => return Some(at),
+            (None, _) => (),
+        }
+        at += 1;
+    }
+    inside.find("}}")
 }
 
 /// The value at a path through a document: objects by key, arrays by index.
@@ -188,9 +234,7 @@ impl<'t> Pieces<'t> {
     fn placeholder(&mut self) -> Result<Piece<'t>, TemplateError> {
         let position = || self.template[..self.at].chars().count() + 1;
         let inside = &self.template[self.at + 2..];
-        let close = inside
-            .find("}}")
-            .ok_or_else(|| TemplateError::Unclosed(position()))?;
+        let close = closing_braces(inside).ok_or_else(|| TemplateError::Unclosed(position()))?;
         let path = inside[..close].trim();
         if path.is_empty() {
             return Err(TemplateError::Empty(position()));
@@ -318,7 +362,7 @@ mod tests {
         let template = json!({
             "n": "{{ n }}", "text": "{{n}} of {{ n }}", "deep": [{"files": " {{files}} "}], "x": 1,
         });
-        let rendered = render_json(&template, &|path| walk(path, &variables));
+        let rendered = render_json(&template, &|path| variable(path, &variables));
         let expected = json!({"n": 7, "text": "7 of 7", "deep": [{"files": ["a", "b"]}], "x": 1});
         assert_eq!(rendered, Ok(expected));
     }
@@ -327,7 +371,7 @@ mod tests {
     fn a_document_is_bounded_as_a_whole() {
         let variables = json!({"long": "x".repeat(MAX_BYTES / 2)});
         let template = json!(["{{ long }}", "{{ long }}", "{{ long }}"]);
-        let rendered = render_json(&template, &|path| walk(path, &variables));
+        let rendered = render_json(&template, &|path| variable(path, &variables));
         assert_eq!(rendered, Err(TemplateError::TooLong));
     }
 

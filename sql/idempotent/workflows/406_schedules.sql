@@ -37,7 +37,15 @@ begin
 end
 $$;
 
--- The first start after a moment. Errors: 22023 cron, time_zone.
+-- Whether an expression names an interval (every 15 minutes, every hour) instead of a time of day.
+create or replace function devart_private.cron_is_interval(p_cron text)
+returns boolean language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select p_cron ~ '^\s*(@hourly|\*|\S+\s+(\*|0-23)(/1)?\s)'
+$$;
+
+-- The first start after a moment. When the clocks go back, an interval continues through both
+-- passes of the repeated hour, and a time of day starts once. Errors: 22023 cron, time_zone.
 create or replace function devart_private.next_start(
     p_cron text, p_time_zone text, p_after timestamptz
 )
@@ -45,9 +53,20 @@ returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_zone text := devart_private.zone(p_time_zone);
-    v_local timestamp := p_after at time zone v_zone;
+    v_now timestamp := p_after at time zone v_zone;
+    v_local timestamp := v_now;
+    v_first_pass timestamptz;
     v_next timestamptz;
 begin
+    if devart_private.cron_is_interval(p_cron) then
+        -- The next start if the offset from UTC stays as it is now.
+        v_local := devart_private.next_cron(p_cron, v_now);
+        v_first_pass := ((p_after at time zone 'UTC') + (v_local - v_now)) at time zone 'UTC';
+        if (v_first_pass at time zone v_zone) <> v_local then
+            v_first_pass := null;
+        end if;
+        v_local := v_now;
+    end if;
     -- The clock is about to go back: what it shows once more counts the second time.
     if ((p_after + interval '3 hours') at time zone v_zone) - v_local < interval '3 hours' then
         v_local := v_local - interval '3 hours';
@@ -56,7 +75,7 @@ begin
         v_local := devart_private.next_cron(p_cron, v_local);
         v_next := devart_private.moment_of(v_local, p_time_zone);
         if v_next is null or v_next > p_after then
-            return v_next;
+            return least(v_first_pass, v_next);
         end if;
     end loop;
 end

@@ -9,6 +9,7 @@ use super::definition::{Definition, Template};
 use super::expression::{self, ExpressionError};
 use super::graph::{self, Place};
 use super::names::{self, Declared, Names};
+use super::placeholder;
 use crate::argument_error::ArgumentError;
 use crate::status::TaskPriority;
 use crate::template;
@@ -307,15 +308,17 @@ fn check_texts(
     );
     collect_strings(&template.payload_template, &mut texts);
     for (part, text) in texts {
-        let paths = template::paths(text).map_err(|error| {
+        let told = |error: template::TemplateError| {
             let problem = ArgumentError::from(error).problem.into_owned();
             mistake(&template.key, part, problem)
-        })?;
-        check_paths(
-            part,
-            paths.into_iter().map(str::to_owned).collect(),
-            names(is_each),
-        )?;
+        };
+        for text in template::paths(text).map_err(told)? {
+            check_paths(
+                part,
+                placeholder::paths(text).map_err(told)?,
+                names(is_each),
+            )?;
+        }
     }
     Ok(read)
 }

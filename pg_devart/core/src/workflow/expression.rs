@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::names::Scope;
 use super::work::{TooMuchWork, Work};
 use evaluation::Evaluation;
 use kinds::Kinds;
@@ -149,13 +150,26 @@ pub fn list<'c>(
     elements.collect()
 }
 
+/// The value of an expression, of any kind.
+///
+/// # Errors
+/// When it cannot be evaluated.
+pub fn value<'c>(text: &str, scope: Scope<'c>, work: &'c Work) -> Result<Value, ExpressionError> {
+    let value = Evaluation { scope, work }.evaluate(&syntax::parse(text)?)?;
+    Ok(value.into_json(work)?)
+}
+
 fn evaluate<'c>(
     text: &str,
     context: &'c Value,
     work: &'c Work,
 ) -> Result<Operand<'c>, ExpressionError> {
     let expression = syntax::parse(text)?;
-    Evaluation { context, work }.evaluate(&expression)
+    let scope = Scope {
+        context,
+        element: None,
+    };
+    Evaluation { scope, work }.evaluate(&expression)
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod definition;
 pub mod expression;
 mod graph;
 mod names;
+mod placeholder;
 mod plan;
 mod schema_parts;
 pub mod variables;

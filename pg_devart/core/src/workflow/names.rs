@@ -65,6 +65,27 @@ impl Names<'_> {
     }
 }
 
+/// The values that one placeholder or expression can read.
+#[derive(Clone, Copy)]
+pub struct Scope<'v> {
+    /// `variables`, `tasks` and `run`.
+    pub context: &'v Value,
+    /// `index` and `item`, in a fan-out.
+    pub element: Option<(&'v Value, &'v Value)>,
+}
+
+impl<'v> Scope<'v> {
+    /// As [`read`], with `item` and `index`.
+    pub fn read<'p>(self, path: impl Iterator<Item = &'p str>) -> Option<&'v Value> {
+        let mut path = path.peekable();
+        match (path.peek().copied(), self.element) {
+            (Some("index"), Some((index, _))) => read_part(path.skip(1), index),
+            (Some("item"), Some((_, item))) => read_part(path.skip(1), item),
+            _ => read(path, self.context),
+        }
+    }
+}
+
 static NULL: Value = Value::Null;
 
 /// What a context has at a path, for texts and expressions alike. `None` when there is nothing.

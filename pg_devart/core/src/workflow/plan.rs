@@ -6,7 +6,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::expression;
-use super::names;
+use super::names::Scope;
+use super::placeholder;
 use super::work::{VISIT, Work};
 use crate::argument_error::ArgumentError;
 use crate::json::{MAX_TASK_BYTES, check_text};
@@ -118,12 +119,11 @@ impl<'r> Renderer<'r> {
         let template = self.template;
         self.spend(VISIT + self.length)?;
         let index = item.map(|(index, _)| json!(index));
-        let look_up = |path: &str| match (path.split_once('.').unwrap_or((path, "")), item) {
-            (("item", ""), Some((_, item))) => Some(&**item),
-            (("item", rest), Some((_, item))) => names::read_part(rest.split('.'), item),
-            (("index", ""), _) => index.as_ref(),
-            _ => names::read(path.split('.'), self.context),
+        let scope = Scope {
+            context: self.context,
+            element: index.as_ref().zip(item.map(|(_, item)| &**item)),
         };
+        let look_up = |text: &str| placeholder::value(text, scope, self.work);
         let told = |part: &str, error: TemplateError| {
             format!("{part} {}", ArgumentError::from(error).problem)
         };

@@ -7,7 +7,7 @@ use minijinja::machinery::ast::{BinOpKind, CallArg, CompareOpKind, Expr, UnaryOp
 use minijinja::value::ValueKind;
 use serde_json::{Map, Number, Value};
 
-use super::super::names;
+use super::super::names::Scope;
 use super::super::work::{VISIT, Work};
 use super::number::{self, Operation};
 use super::operand::{Operand, text};
@@ -17,7 +17,7 @@ pub type Given<'c> = Result<Operand<'c>, ExpressionError>;
 
 /// What an expression is evaluated with.
 pub struct Evaluation<'c> {
-    pub context: &'c Value,
+    pub scope: Scope<'c>,
     pub work: &'c Work<'c>,
 }
 
@@ -68,7 +68,7 @@ impl<'c> Evaluation<'c> {
     pub fn evaluate(&self, expression: &Expr) -> Given<'c> {
         self.work.spend(VISIT)?;
         if let Some(steps) = syntax::path(expression) {
-            let found = names::read(steps.iter().map(|step| &**step), self.context);
+            let found = self.scope.read(steps.iter().map(|step| &**step));
             return found.map(Operand::from).ok_or(ExpressionError::Missing);
         }
         match expression {
