@@ -351,7 +351,11 @@ fn command(db: &Database, arguments: &[&str]) -> Result<(bool, String)> {
         .env("DEVART_ROOT", "/tmp")
         .env("DATABASE_URL", db.url())
         .output()?;
-    let said = [&output.stdout[..], &output.stderr[..]].concat();
+    let said = if output.status.success() {
+        output.stdout
+    } else {
+        output.stderr
+    };
     Ok((output.status.success(), String::from_utf8(said)?))
 }
 

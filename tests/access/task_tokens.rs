@@ -71,6 +71,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.report_task_failure('{own}', '{token}', 'e')",
     "select devart.begin_step('{own}', '{token}', 'k')",
     "select devart.complete_step('{own}', '{token}', 'k')",
+    "select devart.complete_step_json('{own}', '{token}', 'k')",
     "select devart.fail_step('{own}', '{token}', 'k', 'e')",
     "select devart.await_event('{own}', '{token}', 'e')",
     "select devart.sleep_until('{own}', '{token}', now() + interval '1 hour')",

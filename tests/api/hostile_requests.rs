@@ -207,17 +207,27 @@ async fn other_texts_that_cannot_be_stored_are_refused_by_the_reason() -> Result
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let http = api.client(db.person("admin").await?);
-    for (path, body) in [
-        ("/api/tasks", json!({"title": "a\0"})),
-        ("/api/tasks", json!({"title": "a", "description": "\0"})),
+    for (path, field, body) in [
         (
             "/api/tasks",
+            "title",
+            json!({"title": "a\0", "description": "\\u0000"}),
+        ),
+        (
+            "/api/tasks",
+            "description",
+            json!({"title": "a", "description": "\0"}),
+        ),
+        (
+            "/api/tasks",
+            "required_capabilities",
             json!({"title": "a", "required_capabilities": ["\0"]}),
         ),
-        ("/api/agents/register", json!({"name": "\0"})),
-        ("/api/services", json!({"name": "\0"})),
+        ("/api/agents/register", "name", json!({"name": "\0"})),
+        ("/api/services", "name", json!({"name": "\0"})),
     ] {
         let answer = http.post(path, body).await?;
+        assert_eq!(answer.body["field"], field, "{}", answer.text);
         assert_eq!(answer.problem(422), "invalid_argument");
         assert!(answer.text.contains("U+0000"), "{path}: {}", answer.text);
     }

@@ -58,6 +58,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.find_agents devart.find_approvals devart.find_budgets devart.find_charges
+         devart.find_by_short_id
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
          devart.preview_starts devart.run_cost devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
@@ -137,6 +138,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.usage_by",
         "adds up only for who may see it, from sums that policies would have read row by row",
     ),
+    (DEFINER, "devart.search_terms", "reads no table; only calls a private function on its argument"),
     (
         DEFINER,
         "devart.knowledge_with_words devart.prepare_search devart.query_embeddings",

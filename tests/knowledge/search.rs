@@ -242,3 +242,31 @@ async fn hostile_queries_are_answered_or_refused_by_the_argument() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn words_are_found_in_scripts_without_spaces() -> Result<()> {
+    let db = Database::create().await?;
+    add(&db, "zh", "购买后三十天内可以申请退款。").await?;
+    add(&db, "mixed", "我们使用Postgres数据库。").await?;
+    add(&db, "ja", "猫のためのキャンセルは無料です。").await?;
+    add(&db, "ko", "환불은 삼십일 이내에 가능합니다.").await?;
+    add(&db, "th", "สามารถขอคืนเงินได้ภายในสามสิบวัน").await?;
+    for (query, title, highlight) in [
+        ("退款", "zh", "申请**退款**。"),
+        ("怎么申请退款？", "zh", "**申请退款**"),
+        ("postgres", "mixed", ""),
+        ("キャンセル", "ja", "**キャンセ"),
+        ("猫", "ja", "**猫**"),
+        ("환불", "ko", "**환불**"),
+        ("คืนเงิน", "th", "**คืน"),
+    ] {
+        let found: Vec<(String, String)> =
+            sqlx::query_as("select title, highlights from devart.search_knowledge($1)")
+                .bind(query)
+                .fetch_all(&db.owner)
+                .await?;
+        let is_found = matches!(&found[..], [one] if one.0 == title && one.1.contains(highlight));
+        assert!(is_found, "{query}: {found:?}");
+    }
+    Ok(())
+}

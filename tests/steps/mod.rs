@@ -1,6 +1,7 @@
 //! Steps that agents save, what they leave their tasks for, and why a task is not done.
 
 pub(crate) mod events;
+mod key_order;
 mod once;
 mod over_http;
 mod saved;

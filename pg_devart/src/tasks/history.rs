@@ -210,13 +210,17 @@ fn request_approval(session: &Session, task_id: Uuid) {
 
 fn record(old: &NewRow, new: &NewRow) {
     let new_error: Option<String> = new.get(c"last_error");
+    // An attempt that fails like the one before it has its error recorded too.
+    let has_failed = new.required::<i32>(c"retry_count") > old.required::<i32>(c"retry_count")
+        || new.required::<Label>(c"status").name() == TaskStatus::Failed.as_str();
     let event = Event {
         task_id: new.required(c"id"),
         from: Some(old.required::<Label>(c"status").0),
         to: new.required::<Label>(c"status").0,
         agent_id: new.get(c"agent_id").or_else(|| old.get(c"agent_id")),
         attempt: new.required(c"attempt"),
-        error: new_error.filter(|error| old.get(c"last_error").as_ref() != Some(error)),
+        error: new_error
+            .filter(|error| has_failed || old.get(c"last_error").as_ref() != Some(error)),
     };
     events::append(&[event]);
 }

@@ -79,6 +79,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::saved_views::router())
         .merge(routes::people::router())
         .merge(routes::audit::router())
+        .merge(routes::short_ids::router())
         .merge(routes::outbox::router())
         .merge(routes::telegram::router())
         .merge(routes::published_keys::router())
@@ -268,6 +269,7 @@ mod tests {
             ("/api/users/{id}", "get delete"),
             ("/api/users/{id}/role", "get put"),
             ("/api/audit", "get"),
+            ("/api/ids/{short_id}", "get"),
             ("/api/outbox", "get"),
             ("/api/outbox/replay", "post"),
             ("/api/outbox/purge", "post"),

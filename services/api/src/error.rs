@@ -131,6 +131,11 @@ impl ApiError {
         self.status
     }
 
+    /// The field that is wrong, if one is.
+    pub fn field(&self) -> Option<&str> {
+        self.field.as_deref()
+    }
+
     /// The sentence for people.
     pub fn detail(&self) -> &str {
         &self.detail

@@ -137,11 +137,7 @@ begin
             (select count(*) from (
                 select from devart.knowledge_base k
                 where k.search @@ q.word and k.position is not null limit 5001) n) as passages
-        from (
-            select l.lexeme from unnest(tsvector_to_array(to_tsvector('english', query))) l (lexeme)
-            -- Each is looked up by itself.
-            order by length(l.lexeme) desc limit 32
-        ) l
+        from unnest(devart.search_terms(query)) l (lexeme)
         cross join lateral (
             select ('''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''')::tsquery
         ) q (word)
@@ -281,6 +277,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_depth int := greatest(50, max_results);
     v_words tsquery;
+    v_unspaced text;
 begin
     if max_results is null or max_results not between 1 and 200 then
         raise exception 'max_results must be from 1 to 200'
@@ -295,11 +292,11 @@ begin
     select coalesce(string_agg(
         '''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''', ' | '), '')::tsquery
     into v_words
-    from (
-        select w.lexeme from unnest(tsvector_to_array(
-            to_tsvector('english', search_knowledge.query))) w (lexeme)
-        order by length(w.lexeme) desc limit 32
-    ) l;
+    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme);
+    -- ts_headline cannot find the terms of scripts without spaces: one or two characters each.
+    select string_agg(l.lexeme, '|') into v_unspaced
+    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
+    where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     return query
     with asked as materialized (
         select e.model, e.embedding from devart.query_embeddings(search_knowledge.query) e
@@ -321,9 +318,12 @@ begin
         limit max_results
     )
     select k.id, coalesce(k.chunk_of, k.id), k.title, k.headings, k.content,
-        ts_headline(
+        case when k.content ~ v_unspaced then regexp_replace(
+            substr(k.content, greatest(1, regexp_instr(k.content, v_unspaced) - 40), 160),
+            '(' || v_unspaced || ')+', '**\&**', 'g')
+        else ts_headline(
             'english', k.content, v_words,
-            'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10'),
+            'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10') end,
         k.metadata::jsonb, coalesce(k.source, d.source), k.trust, b.score::float8, b.text_rank,
         b.vector_rank, b.similarity, b.model
     from best b

@@ -96,12 +96,14 @@ grant execute on function
     -- Those with vectors by their names: where that type is, installations differ.
     devart.match_knowledge, devart.query_embeddings, devart.search_knowledge(text, int, jsonb),
     devart.knowledge_with_words(text, jsonb, int), devart.prepare_search(text),
+    devart.search_terms(text),
     devart.request_sandbox(uuid, text, uuid, jsonb, text[], int, text, uuid),
     devart.extend_sandbox(uuid, int), devart.terminate_sandbox(uuid, text),
     devart.use_sandbox(uuid, text, jsonb), devart.sandbox_action(text, text[], text),
     devart.find_sandboxes(devart.sandbox_status, uuid, uuid, boolean, uuid, int)
     to authenticated, devart_agent;
 grant execute on function
+    devart.find_by_short_id(text),
     devart.find_approvals(devart.approval_status, uuid, int),
     devart.inbox(uuid, int, boolean, text),
     devart.find_budgets(devart.budget_scope, uuid, uuid, int),
@@ -183,6 +185,7 @@ grant execute on function
     devart.report_task_failure(uuid, uuid, text, boolean, interval),
     devart.begin_step(uuid, uuid, text, text),
     devart.complete_step(uuid, uuid, text, jsonb, uuid, jsonb, numeric),
+    devart.complete_step_json(uuid, uuid, text, json, uuid, jsonb, numeric),
     devart.fail_step(uuid, uuid, text, text),
     devart.await_event(uuid, uuid, text, timestamptz, text, jsonb, text),
     devart.sleep_until(uuid, uuid, timestamptz, text),
@@ -230,6 +233,7 @@ grant execute on function
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
     devart_private.release_task_as, devart_private.begin_step_as, devart_private.complete_step_as,
+    devart_private.begin_step_json_as, devart_private.complete_step_json_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,

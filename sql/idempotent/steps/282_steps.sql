@@ -42,6 +42,35 @@ set max_parallel_workers_per_gather = 0 as $$
     where s.task_id = p_task_id and s.key = p_key and r.task_ids is not null
 $$;
 
+-- complete_step for a result whose key order matters: the text is also stored, in
+-- task_steps.result_json, and a replay over HTTP returns it. As in complete_step, the first result
+-- stays. Errors: those of complete_step.
+create or replace function devart.complete_step_json(
+    task_id uuid, lease_token uuid, key text, result json default null, hold_id uuid default null,
+    usage jsonb default null, amount_usd numeric default null
+)
+returns table (status text, lease_expires_at timestamptz, settlement jsonb)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_result jsonb := result::jsonb;
+begin
+    -- complete_step checks the caller, the lease and the size of the parsed result.
+    return query select * from devart.complete_step(
+        task_id, lease_token, key, v_result, hold_id, usage, amount_usd);
+    if octet_length(result::text) > 4 * 1048576 then
+        perform devart_private.refuse_argument('result', 'must not be longer than 4 MiB as text');
+    end if;
+    if result::text <> v_result::text then
+        update devart.task_steps s set result_json = result
+        where s.task_id = task_id and s.key = key and s.result_json is null
+          and s.result = v_result;
+    end if;
+end
+$$;
+
 -- What was made of a task's old content is no answer to the new one. A step for once stays: it has
 -- happened.
 create or replace function devart_private.tasks_after_edit_steps()

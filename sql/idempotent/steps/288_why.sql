@@ -1,5 +1,16 @@
 -- Why a task is not done: what it waits for, since when, until when, and who can move it on.
 
+-- The line of an error that says what happened. That is the first line, unless the error is a bare
+-- Python traceback, which ends with the exception.
+create or replace function devart_private.error_summary(p_error text)
+returns text language sql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select left(btrim(split_part(
+        e.error, e'\n', case when e.error ^@ 'Traceback (most recent call last)' then -1 else 1 end
+    ), e' \r'), 1000)
+    from btrim(p_error, e' \r\n') e (error)
+$$;
+
 -- Whether the caller may read the task.
 create or replace function devart_private.may_see_task(p_task_id uuid)
 returns boolean language plpgsql stable
@@ -260,13 +271,14 @@ set search_path = pg_catalog, pg_temp as $$
             then '[{"kind": "people"}]' else '[]' end::jsonb,
         'why', case p_task.status
             when 'DONE' then 'It is done.'
-            when 'SKIPPED' then format('It was skipped%s.', ': ' || left(p_task.last_error, 1000))
+            when 'SKIPPED' then format(
+                'It was skipped%s.', ': ' || devart_private.error_summary(p_task.last_error))
             when 'FAILED' then format(
                 'It failed for good: %s. People can retry it.',
-                rtrim(left(p_task.last_error, 1000), '.'))
+                rtrim(devart_private.error_summary(p_task.last_error), '.'))
             else format(
                 'It was cancelled%s. People can retry it.',
-                ': ' || rtrim(left(p_task.last_error, 1000), '.')) end)
+                ': ' || rtrim(devart_private.error_summary(p_task.last_error), '.')) end)
 $$;
 
 -- Says of a task why it is not done, for whoever sees it: why, a sentence; status; since and until;

@@ -236,7 +236,8 @@ drop function if exists
         devart.task_trust);
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
--- most max_rows (1 to 1000), of those before an id. q: words in the title. Operators see all.
+-- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
+-- a task's short or full id. Operators see all.
 -- since, until: the range in which the task was created, finished or charged, as event says.
 -- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
@@ -321,8 +322,14 @@ begin
         v_queries := array[devart_private.newest_tasks(
             v_condition, find_tasks.before, find_tasks.max_rows)];
     end if;
+    if find_tasks.q is not null and coalesce(v_me, v_only_task) is null then
+        v_queries := v_queries || array(
+            select devart_private.newest_tasks(
+                array_to_string(v_filters || format('t.id = %L', i), ' and '), find_tasks.before, 1)
+            from unnest(devart_private.tasks_with_id(find_tasks.q)) i);
+    end if;
     return query execute format(
-        'select f.id from (%s) f (id) order by f.id desc limit %s',
+        'select distinct f.id from (%s) f (id) order by f.id desc limit %s',
         array_to_string(v_queries, ' union all '), find_tasks.max_rows);
 end
 $$;

@@ -304,6 +304,8 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.complete_step(t.id, '{token}', 'read', '1')
         from devart.tasks t where t.id = '{message}'"),
+    ("devart_agent", "select devart.complete_step_json(t.id, '{token}', 'read', ' 1')
+        from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
@@ -394,6 +396,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
     ("authenticated", "select devart.find_tasks('task')"),
+    ("authenticated", "select devart.find_by_short_id('0123abcd'), devart.search_terms('退款')"),
     ("authenticated", "select devart.find_approvals('PENDING')"),
     ("authenticated", "select devart.find_agents('IDLE')"),
     ("authenticated", "select devart.find_budgets('task'), devart.name_of_budget('task', '{agent}')"),

@@ -104,6 +104,11 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.query_embeddings('asked')",
         "-+++++-+++-",
     ),
+    ("select devart.search_terms('document')", "-++++++++++"),
+    (
+        "read: select from devart.find_by_short_id(right('{task}', 8))",
+        "-+++----++-",
+    ),
     ("select devart.prepare_search('document')", "-+++++++++-"),
     (
         "read: select from devart.find_tasks('') f where f = '{task}'",
@@ -399,6 +404,10 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     (
         "select devart.begin_step('{own}', '{token}', 'k')",
+        "----+--+---",
+    ),
+    (
+        "select devart.complete_step_json('{own}', '{token}', 'saved')",
         "----+--+---",
     ),
     (

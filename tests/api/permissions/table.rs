@@ -52,6 +52,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"reason": "r"}"#,
         "--++----++-",
     ),
+    ("GET", "/api/ids/0123abcd", "", "-+++----++-"),
     ("GET", "/api/overview", "", "-+++----++-"),
     ("GET", "/api/health", "", "-+++----++-"),
     ("GET", "/api/alerts", "", "-+++----++-"),

@@ -84,6 +84,12 @@ const SENSIBLE: &[(&str, &str)] = &[
         "complete_step.hold_id",
         "(select id from devart.holds where task_id = <own.id> limit 1)",
     ),
+    ("complete_step_json.key", "'saved'"),
+    ("complete_step_json.usage", "null"),
+    ("complete_step_json.hold_id", "null"),
+    ("complete_step_json.amount_usd", "null"),
+    ("find_tasks.event", "'created'"),
+    ("short_id", "right(<own.id>::text, 8)"),
     ("fail_step.key", "'saved'"),
     ("effect", "'once'"),
     // agents and accounts

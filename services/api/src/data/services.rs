@@ -81,6 +81,14 @@ impl Listed for ServiceStatus {
     }
 }
 
+/// The id of the service with this name, if the caller may see it.
+pub async fn id_of(db: &mut PgConnection, name: &str) -> sqlx::Result<Option<Uuid>> {
+    sqlx::query_scalar("select id from devart.service_registry where name = $1")
+        .bind(name)
+        .fetch_optional(db)
+        .await
+}
+
 /// The services the caller may see, newest first.
 pub async fn list(
     db: &mut PgConnection,

@@ -23,14 +23,14 @@ macro_rules! step_columns {
 
 const BEGIN: &str = "
     select $3::uuid as task_id, $5::text as key, status, result, tries, cost_usd, approval_id
-    from devart_private.begin_step_as(
+    from devart_private.begin_step_json_as(
         $1, $2, task_id => $3, lease_token => $4, key => $5, effect => $6)";
 
 const COMPLETE: &str = "
     select status, lease_expires_at, settlement
-    from devart_private.complete_step_as(
-        $1, $2, task_id => $3, lease_token => $4, key => $5, result => $6, hold_id => $7,
-        usage => $8, amount_usd => $9)";
+    from devart_private.complete_step_json_as(
+        $1, $2, task_id => $3, lease_token => $4, key => $5, result => $6::text::json,
+        hold_id => $7, usage => $8, amount_usd => $9)";
 
 const FAIL: &str = "select devart.fail_step($1, $2, $3, $4)";
 
@@ -106,7 +106,7 @@ pub async fn complete(
         .bind(task_id)
         .bind(step.lease_token)
         .bind(key)
-        .bind(step.result.as_ref().map(GivenJson::argument))
+        .bind(step.result.as_ref().map(GivenJson::text))
         .bind(step.hold_id)
         .bind(step.usage.as_ref().map(GivenJson::argument))
         .bind(step.amount_usd)

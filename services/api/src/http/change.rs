@@ -9,7 +9,9 @@ use uuid::Uuid;
 
 use super::body::{self, Bounds};
 use super::idempotency_key::{IdempotencyKey, Reservation};
+use super::nul;
 use super::reply::Reply;
+use super::service_name::{self, ServiceRef};
 use crate::auth::Session;
 use crate::error::{ApiError, ApiResult};
 use crate::model::Validate;
@@ -20,6 +22,8 @@ pub struct Change<T> {
     session: Session,
     key: Option<IdempotencyKey>,
     body: T,
+    /// A member of the body that Postgres may refuse without naming it.
+    member_with_nul: Option<String>,
 }
 
 impl<T: DeserializeOwned + Validate> FromRequest<AppState> for Change<T> {
@@ -30,15 +34,35 @@ impl<T: DeserializeOwned + Validate> FromRequest<AppState> for Change<T> {
         let session = Session::from_request_parts(&mut parts, state).await?;
         let target = format!("{} {}\n", parts.method, parts.uri);
         let bytes = body::read(raw_body, Bounds::USUAL).await?;
-        Ok(Self {
-            session,
-            key: IdempotencyKey::of(&parts.headers, &target, &bytes)?,
-            body: body::parse(&parts.headers, &bytes)?,
-        })
+        let key = IdempotencyKey::of(&parts.headers, &target, &bytes)?;
+        let refusal = match body::parse(&parts.headers, &bytes) {
+            Ok(body) => return Ok(Self::new(session, key, body, &bytes)),
+            Err(refusal) => refusal,
+        };
+        let bytes = service_name::replace_names(&bytes, refusal, &session).await?;
+        let body = body::parse(&parts.headers, &bytes)?;
+        Ok(Self::new(session, key, body, &bytes))
     }
 }
 
 impl<T> Change<T> {
+    fn new(session: Session, key: Option<IdempotencyKey>, body: T, bytes: &[u8]) -> Self {
+        Self {
+            session,
+            key,
+            body,
+            member_with_nul: nul::member_with_nul(bytes),
+        }
+    }
+
+    /// The id of the service that the path refers to.
+    ///
+    /// # Errors
+    /// 404 for an unknown name.
+    pub async fn service_id(&self, service: &ServiceRef) -> ApiResult<Uuid> {
+        service.id(&self.session).await
+    }
+
     /// The key under which the change happens at most once.
     pub fn idempotency_key(&self) -> Option<&str> {
         self.key.as_ref().map(IdempotencyKey::as_str)
@@ -61,7 +85,8 @@ impl<T> Change<T> {
     {
         let Some(key) = self.key else {
             let mut transaction = self.session.begin().await?;
-            let reply = work(&mut transaction, self.body).await?;
+            let reply = work(&mut transaction, self.body).await;
+            let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
             transaction.commit().await?;
             return Ok(reply.into_response());
         };
@@ -70,7 +95,8 @@ impl<T> Change<T> {
             Reservation::Done(answer) => return Ok(answer),
         };
         db::assume(&mut reserved.transaction, &self.session.caller).await?;
-        let reply = work(&mut reserved.transaction, self.body).await?;
+        let reply = work(&mut reserved.transaction, self.body).await;
+        let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
         reserved.commit(reply).await
     }
 
@@ -87,7 +113,8 @@ impl<T> Change<T> {
         let caller = &self.session.caller;
         let Some(key) = self.key else {
             let connection = OneTrip::Alone(&self.session.pool);
-            let reply = work(AsCaller { connection, caller }, self.body).await?;
+            let reply = work(AsCaller { connection, caller }, self.body).await;
+            let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
             return Ok(reply.into_response());
         };
         let mut reserved = match key.reserve(&self.session).await? {
@@ -95,7 +122,8 @@ impl<T> Change<T> {
             Reservation::Done(answer) => return Ok(answer),
         };
         let connection = OneTrip::Within(&mut reserved.transaction);
-        let reply = work(AsCaller { connection, caller }, self.body).await?;
+        let reply = work(AsCaller { connection, caller }, self.body).await;
+        let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
         reserved.commit(reply).await
     }
 }

@@ -23,6 +23,11 @@ impl<const MOST: usize> GivenJson<MOST> {
         Json(&self.0)
     }
 
+    /// The text as the client sent it.
+    pub fn text(&self) -> &str {
+        self.0.get()
+    }
+
     /// An object without members.
     pub fn empty_object() -> Self {
         let text = "{}".to_owned();

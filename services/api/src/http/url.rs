@@ -114,7 +114,7 @@ async fn named_id<S: Send + Sync>(
     Uuid::parse_str(&text).map_err(|_| malformed())
 }
 
-async fn segment<S: Send + Sync>(
+pub(super) async fn segment<S: Send + Sync>(
     parts: &mut Parts,
     state: &S,
     wanted: impl Fn(&str) -> bool,

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::analytics::Day;
 use super::scalar::{Timestamp, Usd};
+use crate::http::service_name::ServiceRef;
 
 /// A row of the ledger.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
@@ -39,6 +40,12 @@ pub struct LedgerEntry {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct LedgerFilter {
+    /// A service's id or name.
+    #[serde(rename = "service_id")]
+    #[param(value_type = Option<String>)]
+    pub service: Option<ServiceRef>,
+    /// The id of `service`, once it is looked up.
+    #[serde(skip)]
     pub service_id: Option<Uuid>,
     pub task_id: Option<Uuid>,
     /// The first day, of UTC; from 1970-01-01 to 2999-12-31.

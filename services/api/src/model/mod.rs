@@ -37,6 +37,7 @@ pub mod service;
 pub mod service_account;
 pub mod session;
 pub mod setting;
+pub mod short_id;
 pub mod step;
 pub mod stop;
 pub mod task;

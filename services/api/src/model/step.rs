@@ -3,7 +3,9 @@
 use devart_core::json::MAX_READABLE_BYTES;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use serde_json::value::RawValue;
 use sqlx::FromRow;
+use sqlx::types::Json;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
@@ -47,8 +49,9 @@ pub struct StepPermit {
     /// RUNNING: do it. DONE: an earlier attempt did. ASKED: people decide, and the task has left the
     /// agent.
     pub status: String,
-    /// With DONE: what it gave.
-    pub result: Option<Value>,
+    /// With DONE: its result, with the keys in the order in which they were saved.
+    #[schema(value_type = Option<Value>)]
+    pub result: Option<Json<Box<RawValue>>>,
     /// How often it began.
     pub tries: i32,
     /// With DONE: what it cost, which is not to be paid again.

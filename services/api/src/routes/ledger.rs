@@ -33,6 +33,7 @@ async fn list(
     UrlQuery(filter): UrlQuery<LedgerFilter>,
 ) -> ApiResult<Json<Page<LedgerEntry>>> {
     let limit = Limit::new(filter.limit)?;
+    let filter = with_service_id(filter, &session).await?;
     let page = data::ledger::list(&mut *session.begin().await?, &filter, limit).await?;
     Ok(Json(page))
 }
@@ -46,7 +47,15 @@ async fn list(
 )]
 async fn export(session: Session, UrlQuery(filter): UrlQuery<LedgerFilter>) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
+    let filter = with_service_id(filter, &session).await?;
     csv::answer(Charges { session, filter }).await
+}
+
+async fn with_service_id(mut filter: LedgerFilter, session: &Session) -> ApiResult<LedgerFilter> {
+    if let Some(service) = &filter.service {
+        filter.service_id = Some(service.id_for("service_id", session).await?);
+    }
+    Ok(filter)
 }
 
 struct Charges {

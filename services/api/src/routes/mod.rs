@@ -32,6 +32,7 @@ pub mod schedules;
 pub mod service_accounts;
 pub mod services;
 pub mod settings;
+pub mod short_ids;
 pub mod steps;
 pub mod stops;
 pub mod tasks;

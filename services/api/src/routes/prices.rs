@@ -11,7 +11,8 @@ use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::url::{Id, PriceId, UrlQuery};
+use crate::http::service_name::ServiceRef;
+use crate::http::url::{PriceId, UrlQuery};
 use crate::model::price::{NewServicePrice, PriceCorrection, PriceEnd, PriceFilter, ServicePrice};
 use crate::openapi::Problems;
 use crate::state::AppState;
@@ -28,14 +29,15 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// Those in force, those before them and those to come; newest first.
 #[utoipa::path(
     get, path = "/api/services/{id}/prices", tag = "services",
-    params(("id" = Uuid, Path), PriceFilter),
+    params(("id" = String, Path, description = "The service's id or name"), PriceFilter),
     responses((status = 200, body = Page<ServicePrice>), Problems),
 )]
 async fn list(
     session: Session,
-    Id(id): Id,
+    service: ServiceRef,
     UrlQuery(filter): UrlQuery<PriceFilter>,
 ) -> ApiResult<Json<Page<ServicePrice>>> {
+    let id = service.id(&session).await?;
     let limit = Limit::new(filter.limit)?;
     let page = data::prices::list(&mut *session.begin().await?, id, &filter, limit).await?;
     Ok(Json(page))
@@ -45,10 +47,12 @@ async fn list(
 ///
 /// Admins only. It ends the unit's price before it; holds that are already made keep theirs.
 #[utoipa::path(
-    post, path = "/api/services/{id}/prices", tag = "services", params(("id" = Uuid, Path)),
+    post, path = "/api/services/{id}/prices", tag = "services",
+    params(("id" = String, Path, description = "The service's id or name")),
     request_body = NewServicePrice, responses((status = 201, body = ServicePrice), Problems),
 )]
-async fn set(Id(id): Id, change: Change<NewServicePrice>) -> ApiResult<Response> {
+async fn set(service: ServiceRef, change: Change<NewServicePrice>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, price| Reply::created(&data::prices::set(db, id, &price).await?))
         .await
@@ -60,14 +64,17 @@ async fn set(Id(id): Id, change: Change<NewServicePrice>) -> ApiResult<Response>
 /// Holds that are already made keep theirs; what was charged wrongly is corrected by itself.
 #[utoipa::path(
     put, path = "/api/services/{id}/prices/{price_id}", tag = "services",
-    params(("id" = Uuid, Path), ("price_id" = Uuid, Path)), request_body = PriceCorrection,
+    params(("id" = String, Path, description = "The service's id or name"),
+           ("price_id" = Uuid, Path)),
+    request_body = PriceCorrection,
     responses((status = 200, body = ServicePrice), Problems),
 )]
 async fn correct(
-    Id(id): Id,
+    service: ServiceRef,
     PriceId(price_id): PriceId,
     change: Change<PriceCorrection>,
 ) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, correction| {
             Reply::ok(&data::prices::correct(db, id, price_id, &correction).await?)
@@ -81,14 +88,17 @@ async fn correct(
 /// is taken back, and the price before it goes on.
 #[utoipa::path(
     post, path = "/api/services/{id}/prices/{price_id}/end", tag = "services",
-    params(("id" = Uuid, Path), ("price_id" = Uuid, Path)), request_body = PriceEnd,
+    params(("id" = String, Path, description = "The service's id or name"),
+           ("price_id" = Uuid, Path)),
+    request_body = PriceEnd,
     responses((status = 200, body = ServicePrice), Problems),
 )]
 async fn end(
-    Id(id): Id,
+    service: ServiceRef,
     PriceId(price_id): PriceId,
     change: Change<PriceEnd>,
 ) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, end| Reply::ok(&data::prices::end(db, id, price_id, &end).await?))
         .await

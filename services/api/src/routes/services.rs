@@ -14,7 +14,8 @@ use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::url::{Id, UrlQuery};
+use crate::http::service_name::ServiceRef;
+use crate::http::url::UrlQuery;
 use crate::model::service::{
     BudgetIncrease, ChargeOutcome, Deferral, NewCharge, NewService, Service, ServiceChanges,
     ServiceFilter, ServiceStatus,
@@ -68,10 +69,12 @@ async fn status(
 ///
 /// With what is spent and what is left.
 #[utoipa::path(
-    get, path = "/api/services/{id}", tag = "services", params(("id" = Uuid, Path)),
+    get, path = "/api/services/{id}", tag = "services",
+    params(("id" = String, Path, description = "The service's id or name")),
     responses((status = 200, body = ServiceStatus), Problems),
 )]
-async fn get(session: Session, Id(id): Id) -> ApiResult<Json<ServiceStatus>> {
+async fn get(session: Session, service: ServiceRef) -> ApiResult<Json<ServiceStatus>> {
+    let id = service.id(&session).await?;
     let mut db = session.begin().await?;
     Ok(Json(data::services::get(&mut db, id).await?))
 }
@@ -93,11 +96,13 @@ async fn create(change: Change<NewService>) -> ApiResult<Response> {
 ///
 /// Admins only. What is left out stays.
 #[utoipa::path(
-    put, path = "/api/services/{id}", tag = "services", params(("id" = Uuid, Path)),
+    put, path = "/api/services/{id}", tag = "services",
+    params(("id" = String, Path, description = "The service's id or name")),
     request_body = ServiceChanges,
     responses((status = 200, body = Service), Problems),
 )]
-async fn update(Id(id): Id, change: Change<ServiceChanges>) -> ApiResult<Response> {
+async fn update(service: ServiceRef, change: Change<ServiceChanges>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, changes| Reply::ok(&data::services::update(db, id, &changes).await?))
         .await
@@ -108,10 +113,15 @@ async fn update(Id(id): Id, change: Change<ServiceChanges>) -> ApiResult<Respons
 /// By `amount_usd`, or to `budget_usd`. Ends a suspension, and tasks that wait for the money go on.
 #[utoipa::path(
     post, path = "/api/services/{id}/increase-budget", tag = "services",
-    params(("id" = Uuid, Path)), request_body = BudgetIncrease,
+    params(("id" = String, Path, description = "The service's id or name")),
+    request_body = BudgetIncrease,
     responses((status = 200, body = Service), Problems),
 )]
-async fn increase_budget(Id(id): Id, change: Change<BudgetIncrease>) -> ApiResult<Response> {
+async fn increase_budget(
+    service: ServiceRef,
+    change: Change<BudgetIncrease>,
+) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, increase| {
             Reply::ok(&data::services::increase_budget(db, id, &increase).await?)
@@ -126,10 +136,12 @@ async fn increase_budget(Id(id): Id, change: Change<BudgetIncrease>) -> ApiResul
 /// the latest after `max_defer_seconds`. Supervisors end it sooner, too; an agent that works with
 /// the service only makes it longer, and to `max_agent_defer_seconds` from now at most.
 #[utoipa::path(
-    post, path = "/api/services/{id}/defer", tag = "agent work", params(("id" = Uuid, Path)),
+    post, path = "/api/services/{id}/defer", tag = "agent work",
+    params(("id" = String, Path, description = "The service's id or name")),
     request_body = Deferral, responses((status = 200, body = Service), Problems),
 )]
-async fn defer(Id(id): Id, change: Change<Deferral>) -> ApiResult<Response> {
+async fn defer(service: ServiceRef, change: Change<Deferral>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .run(async |db, deferral| Reply::ok(&data::services::defer(db, id, &deferral).await?))
         .await
@@ -141,7 +153,8 @@ async fn defer(Id(id): Id, change: Change<Deferral>) -> ApiResult<Response> {
 /// have cost (422). What is not `spent` yet is refused with 402 when there is no room for it; a
 /// substitute is billed when this service is suspended or exhausted.
 #[utoipa::path(
-    post, path = "/api/services/{id}/charges", tag = "agent work", params(("id" = Uuid, Path)),
+    post, path = "/api/services/{id}/charges", tag = "agent work",
+    params(("id" = String, Path, description = "The service's id or name")),
     request_body = NewCharge,
     responses(
         (status = 200, body = ChargeOutcome),
@@ -150,7 +163,12 @@ async fn defer(Id(id): Id, change: Change<Deferral>) -> ApiResult<Response> {
         Problems,
     ),
 )]
-async fn charge(Id(id): Id, headers: HeaderMap, change: Change<NewCharge>) -> ApiResult<Response> {
+async fn charge(
+    service: ServiceRef,
+    headers: HeaderMap,
+    change: Change<NewCharge>,
+) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     change
         .call(async |db, mut charge| {
             if charges_before_spending(&headers) {

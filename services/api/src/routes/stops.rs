@@ -12,6 +12,7 @@ use crate::error::ApiResult;
 use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
+use crate::http::service_name::ServiceRef;
 use crate::http::url::Id;
 use crate::model::stop::{NewPause, NewStop, Resumption, Stop, StopScope, Stops};
 use crate::openapi::Problems;
@@ -99,10 +100,12 @@ async fn resume_agent(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response>
 /// None of its tasks is handed out, and it is billed for nothing, nor in place of another.
 /// Supervisors only.
 #[utoipa::path(
-    post, path = "/api/services/{id}/pause", tag = "stops", params(("id" = Uuid, Path)),
+    post, path = "/api/services/{id}/pause", tag = "stops",
+    params(("id" = String, Path, description = "The service's id or name")),
     request_body = NewPause, responses((status = 200, body = Stop), Problems),
 )]
-async fn pause_service(Id(id): Id, change: Change<NewPause>) -> ApiResult<Response> {
+async fn pause_service(service: ServiceRef, change: Change<NewPause>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     pause(StopScope::Service, id, change).await
 }
 
@@ -110,10 +113,12 @@ async fn pause_service(Id(id): Id, change: Change<NewPause>) -> ApiResult<Respon
 ///
 /// Ends its pause. Supervisors only.
 #[utoipa::path(
-    post, path = "/api/services/{id}/resume", tag = "stops", params(("id" = Uuid, Path)),
+    post, path = "/api/services/{id}/resume", tag = "stops",
+    params(("id" = String, Path, description = "The service's id or name")),
     responses((status = 200, body = Resumption), Problems),
 )]
-async fn resume_service(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+async fn resume_service(service: ServiceRef, change: Change<NoBody>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
     resume(StopScope::Service, id, change).await
 }
 

@@ -1,0 +1,78 @@
+-- The terms under which a passage is indexed and a query is looked up. Postgres' parser takes a
+-- sentence in a script without spaces for one word, so such text is indexed by its characters and
+-- by pairs of adjacent characters.
+
+-- A regular expression for a run of Thai, Lao, Tibetan, Myanmar, Khmer, kana, Han or Hangul.
+create or replace function devart_private.unspaced_run()
+returns text language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select '[\u0E00-\u109F\u1780-\u17FF\u3005\u3040-\u30FF\u3400-\u4DBF\u4E00-\u9FFF'
+        || '\uAC00-\uD7AF\uF900-\uFAFF\uFF66-\uFF9F\U00020000-\U0003FFFF]+'
+$$;
+
+create or replace function devart_private.text_search_vector(p_text text)
+returns tsvector language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run text := devart_private.unspaced_run();
+begin
+    if p_text !~ v_run then
+        return to_tsvector('english', p_text);
+    end if;
+    return to_tsvector('english', regexp_replace(p_text, v_run, ' ', 'g')) || (
+        select string_agg(g.terms || ':' || g.place, ' ')::tsvector
+        from (
+            select substr(r.run[1], i, n) as terms, row_number() over () as place
+            from regexp_matches(p_text, v_run, 'g') r (run)
+            cross join generate_series(1, 2) n
+            cross join lateral generate_series(1, char_length(r.run[1]) - n + 1) i
+        ) g);
+end
+$$;
+
+create or replace function devart_private.passage_search_vector(
+    p_title text, p_headings text, p_content text
+)
+returns tsvector language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select setweight(devart_private.text_search_vector(p_title || ' ' || p_headings), 'A')
+        || setweight(devart_private.text_search_vector(p_content), 'D')
+$$;
+
+create or replace function devart_private.knowledge_before_write()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.search := case when new.position is not null then
+        devart_private.passage_search_vector(new.title, new.headings, new.content) end;
+    return new;
+end
+$$;
+create or replace trigger knowledge_before_write
+    before insert or update of title, headings, content, position on devart.knowledge_base
+    for each row execute function devart_private.knowledge_before_write();
+
+-- The terms that a keyword search for this query looks up: at most 32, the longest first.
+create or replace function devart.search_terms(query text)
+returns text[] language sql immutable strict parallel safe security definer
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select t.term from (
+            select unnest(tsvector_to_array(to_tsvector(
+                'english',
+                regexp_replace(left(query, 2000), devart_private.unspaced_run(), ' ', 'g'))))
+            union
+            select substr(r.run[1], i, 2)
+            from regexp_matches(left(query, 2000), devart_private.unspaced_run(), 'g') r (run)
+            cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
+        ) t (term)
+        order by length(t.term) desc, t.term limit 32)
+$$;
+
+-- Passages that were indexed before 0.4.0.
+update devart.knowledge_base k
+set search = devart_private.passage_search_vector(k.title, k.headings, k.content)
+where case when k.position is not null
+        and k.title || k.headings || k.content ~ (select devart_private.unspaced_run())
+    then k.search is distinct from
+        devart_private.passage_search_vector(k.title, k.headings, k.content) end;
