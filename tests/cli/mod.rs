@@ -1,5 +1,9 @@
 //! The `devart` command and the start of each program, without a running installation.
 
+mod backup;
 mod commands;
+mod ids;
 mod refused_starts;
 mod root_and_links;
+mod target;
+mod tracebacks;

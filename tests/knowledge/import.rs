@@ -8,6 +8,7 @@ use devart_common::random;
 use devart_operator::commands::knowledge::{Imported, import};
 
 use crate::support::Database;
+use crate::support::cli::{Folder, devart};
 
 async fn once(db: &Database, folder: &Path, trust: &str) -> Result<(Imported, Vec<String>)> {
     let mut session = db.session().await?;
@@ -26,7 +27,7 @@ async fn an_import_adds_what_is_new_and_removes_what_is_gone() -> Result<()> {
     let (first, failed) = once(&db, &folder, "internal").await?;
     assert_eq!((first.new, first.changed, first.unchanged), (2, 0, 0));
     assert!(
-        failed.len() == 1 && failed[0].starts_with("empty.txt: content"),
+        failed.len() == 1 && failed[0].starts_with("empty.txt: the file is empty"),
         "{failed:?}"
     );
     std::fs::remove_file(folder.join("empty.txt"))?;
@@ -48,5 +49,105 @@ async fn an_import_adds_what_is_new_and_removes_what_is_gone() -> Result<()> {
     .fetch_all(&db.owner)
     .await?;
     assert_eq!(sources, ["wiki/a.md", "wiki/c.txt"]);
+    Ok(())
+}
+
+async fn stored(db: &Database) -> Result<Vec<String>> {
+    let sql = "select source || ' = ' || title from devart.knowledge_base where chunk_of is null
+               order by source collate \"C\"";
+    Ok(sqlx::query_scalar(sql).fetch_all(&db.owner).await?)
+}
+
+#[tokio::test]
+async fn two_folders_of_the_same_name_keep_their_own_documents() -> Result<()> {
+    let (db, folder) = (Database::create().await?, Folder::new()?);
+    folder.write("shop/wiki/README.md", "# Shop")?;
+    folder.write("shop/wiki/returns.md", "# Returns")?;
+    folder.write("blog/wiki/README.md", "# Blog")?;
+    let import = |name: &str| {
+        devart(
+            &db.url(),
+            &[
+                "knowledge",
+                "import",
+                &folder.path(name),
+                "--remove-missing",
+            ],
+        )
+    };
+    import("shop/wiki")?.ok();
+    // As 0.3.0 left them.
+    let forget = "update devart.knowledge_base set metadata = metadata - 'folder_id' where true";
+    sqlx::query(forget).execute(&db.owner).await?;
+    assert!(import("blog/wiki")?.ok().stderr.contains("blog-wiki"));
+    for name in ["shop/wiki", "blog/wiki", "shop/wiki"] {
+        import(name)?.ok();
+        let expected = [
+            "blog-wiki/README.md = Blog",
+            "wiki/README.md = Shop",
+            "wiki/returns.md = Returns",
+        ];
+        assert_eq!(stored(&db).await?, expected);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_file_is_imported_skipped_or_refused_by_name() -> Result<()> {
+    let (db, folder) = (Database::create().await?, Folder::new()?);
+    folder.write("a.md", b"---\r\ntitle: Geb\xfchr\r\n---\r\nText")?;
+    folder.write("b.rst", "Guide\n=====\n\ntext")?;
+    folder.write("c.mdx", "import A from './a'\n\n# Page")?;
+    folder.write("d.csv", "plan;fee\nBasic;5")?;
+    folder.write("logo.png", "image")?;
+    folder.write("mixed.txt", b"\xc3\xbc \xfc")?;
+    let ran = devart(
+        &db.url(),
+        &["knowledge", "import", &folder.path(""), "--as", "x"],
+    )?;
+    ran.refused("skipped logo.png: unsupported file type")
+        .refused("failed mixed.txt: it mixes UTF-8");
+    assert_eq!(
+        stored(&db).await?,
+        [
+            "x/a.md = Gebühr",
+            "x/b.rst = Guide",
+            "x/c.mdx = Page",
+            "x/d.csv = d"
+        ]
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_book_is_imported_in_parts_that_follow_the_file() -> Result<()> {
+    let (db, folder) = (Database::create().await?, Folder::new()?);
+    let knowledge = |arguments: &[&str]| devart(&db.url(), &[&["knowledge"], arguments].concat());
+    let import = ["import", &folder.path(""), "--as", "x", "--remove-missing"];
+    // Mostly blank lines, which cost nothing to index.
+    let chapter = format!("It was a dark night.{}", "\n".repeat(100_000));
+    let book = format!("# Book\n\n{}The walrus did it.", chapter.repeat(30));
+    let parts = [
+        "x/book.md = Book",
+        "x/book.md#2 = Book (part 2)",
+        "x/book.md#3 = Book (part 3)",
+    ];
+    for (text, expected) in [
+        (&*book, &parts[..]),
+        ("# Book", &parts[..1]),
+        (&book, &parts),
+    ] {
+        folder.write("book.md", text)?;
+        knowledge(&import)?.ok();
+        assert_eq!(stored(&db).await?, expected);
+    }
+    assert!(
+        knowledge(&["search", "walrus"])?
+            .ok()
+            .stdout
+            .contains("**walrus**")
+    );
+    knowledge(&["remove", "x/book.md"])?.ok();
+    assert!(stored(&db).await?.is_empty());
     Ok(())
 }

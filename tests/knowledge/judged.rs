@@ -34,7 +34,7 @@ struct Found {
 
 async fn add_documents(db: &Database) -> Result<()> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
-    for file in documents::find(&folder)? {
+    for file in documents::find(&folder)?.files {
         // The questions are labelled with handwritten pages for users.
         if file.starts_with(folder.join("design")) || file.starts_with(folder.join("reference")) {
             continue;

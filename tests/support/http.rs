@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// A client with one identity.
 #[derive(Clone)]
 pub struct Http {
-    base: String,
+    pub base: String,
     client: Client,
     credential: Option<(&'static str, String)>,
 }

@@ -37,6 +37,7 @@ pub mod broker;
 pub mod browser;
 pub mod budget;
 pub mod caller;
+pub mod cli;
 pub mod cluster;
 pub mod database;
 pub mod dice;

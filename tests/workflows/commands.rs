@@ -53,8 +53,8 @@ async fn a_mistake_is_told_with_file_line_and_template() -> Result<()> {
     write("name: w\ntemplates:\n  - key: a\n    title_template: A\n")?;
     assert!(said(&devart(db, &["workflow", "apply", path])?).starts_with("w, version 1, can be"));
     assert_eq!(
-        said(&devart(db, &["workflow", "apply", path])?),
-        "w, version 1, is as it was"
+        devart(db, &["workflow", "apply", path])?.stdout,
+        b"w, version 1, is as it was\n"
     );
     for which in [path, "w"] {
         let shown = devart(db, &["workflow", "show", which])?;

@@ -6,6 +6,7 @@ mod costs;
 pub mod documents;
 mod failure;
 mod fan_out;
+mod files;
 mod http;
 mod limits;
 mod model;

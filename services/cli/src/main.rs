@@ -8,8 +8,9 @@ use clap::{Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
-    agent, approval, costs, github, knowledge, marketplace, migrate, model, outbox, sandbox,
-    schedule, service_account, settings, stop, telegram, token, user, why, workflow,
+    agent, approval, backup, costs, github, knowledge, marketplace, migrate, model, outbox,
+    restore, sandbox, schedule, service_account, settings, stop, telegram, token, user, why,
+    workflow,
 };
 use devart_operator::names;
 use devart_operator::people::Role;
@@ -64,10 +65,14 @@ enum Command {
     },
     /// Bring a database to the current schema
     Migrate {
-        /// Owner's connection string; this installation's database when left out
+        /// Owner's connection string; by default DATABASE_URL, or this clone's database
         #[arg(long)]
         database_url: Option<String>,
     },
+    /// Write the database and its roles to a new folder, with pg_dump
+    Backup(backup::Backup),
+    /// Restore a backup, also on a new server: roles, pg_restore, then migrate
+    Restore(restore::Restore),
     /// Print the whole schema as one SQL script
     Schema,
     /// Print a JWT for the role's own account
@@ -232,6 +237,8 @@ async fn run(command: Command) -> Result<()> {
             lines,
         } => logs::show(&Layout::find()?, &name, lines, follow),
         Command::Migrate { database_url } => migrate::run(database_url).await,
+        Command::Backup(it) => backup::run(it).await,
+        Command::Restore(it) => restore::run(it).await,
         Command::Schema => print_schema(),
         Command::Token { role, hours } => print(token::make(&Layout::find()?, role, hours).await),
         Command::Agent(Agent::Register { name, capabilities }) => {

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use sha2::{Digest, Sha256};
 
-use crate::env_file;
+use crate::dotenv;
 use crate::random;
 use crate::run_as::ServerUser;
 use crate::{sourced, whose};
@@ -154,7 +154,7 @@ impl Layout {
 
     /// The file `.env` of the clone: settings that people wrote down. Empty values do not count.
     pub fn env_overrides(&self) -> Result<BTreeMap<String, String>> {
-        let mut values = env_file::read(&self.repo.join(".env"))?;
+        let mut values = dotenv::read(&self.repo.join(".env"))?;
         values.retain(|_, value| !value.is_empty());
         Ok(values)
     }
@@ -171,6 +171,13 @@ impl Layout {
             is_recorded,
         ));
         Ok(settings)
+    }
+
+    /// A variable that the user set in the environment. One that came from a sourced `.devart/env`
+    /// does not count.
+    pub fn explicit(&self, name: &str) -> Option<String> {
+        let mut chosen = sourced::chosen(environment(), &self.repo, |_| true);
+        chosen.remove(name).filter(|value| !value.is_empty())
     }
 
     /// The other clone whose `.devart/env` this process has in its environment.

@@ -9,6 +9,7 @@
 pub mod output;
 
 pub mod database;
+pub mod dotenv;
 pub mod env_file;
 pub mod hash;
 pub mod installation;
@@ -17,4 +18,5 @@ pub mod progress;
 pub mod random;
 pub mod run_as;
 pub mod sourced;
+pub mod text_file;
 pub mod whose;

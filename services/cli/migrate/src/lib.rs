@@ -21,6 +21,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 mod files;
 mod idempotent;
 mod locks;
+mod roles;
 mod turn;
 
 use turn::Turn;
@@ -45,6 +46,7 @@ pub async fn migrate(database_url: &str) -> Result<Report> {
     let incremental = files("incremental")?;
     require_frozen(&incremental, &frozen()?)?;
     let mut connection = connect(database_url).await?;
+    roles::require(&mut connection).await?;
     prepare(&mut connection).await?;
     let turn = Turn::wait(connect(database_url).await?).await?;
     let report = migrate_in_turn(&mut connection, &incremental).await;

@@ -1,14 +1,27 @@
 //! Files that can be imported as knowledge, and their text.
 
+mod csv_file;
+mod docx;
+mod html;
+mod markup;
+mod table;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
+use devart_common::text_file;
 
-use crate::html_text;
-
-/// Endings of the files that are read.
-const ENDINGS: [&str; 7] = ["md", "markdown", "txt", "text", "html", "htm", "pdf"];
+/// The extensions of the files that are read.
+const EXTENSIONS: [&str; 13] = [
+    "md", "markdown", "mdx", "rst", "txt", "text", "html", "htm", "xhtml", "csv", "tsv", "docx",
+    "pdf",
+];
+/// The limit of `devart.add_knowledge`.
+const MAX_PART_BYTES: usize = 1024 * 1024;
+/// Of a text file, or the XML in a Word file.
+const MAX_TEXT_BYTES: u64 = 64 * 1024 * 1024;
+const MAX_TITLE_CHARS: usize = 480;
 
 /// A document in a file.
 #[derive(Debug, PartialEq, Eq)]
@@ -17,86 +30,165 @@ pub struct Document {
     pub content: String,
 }
 
-/// The documents below a folder, by their paths there, in order. Hidden ones are left out, and so are
-/// links to files elsewhere: whoever made the folder may not read them, or have them read by agents.
-pub fn find(folder: &Path) -> Result<Vec<PathBuf>> {
-    let whole = std::fs::canonicalize(folder);
-    let whole = whole.with_context(|| format!("looking for {}", folder.display()))?;
-    let is_within =
-        |path: &Path| std::fs::canonicalize(path).is_ok_and(|it| it.starts_with(&whole));
-    let mut found = Vec::new();
+/// The contents of a folder, sorted by path.
+#[derive(Debug, Default)]
+pub struct Found {
+    pub files: Vec<PathBuf>,
+    /// Files and folders that are not imported, each with the reason.
+    pub skipped: Vec<(PathBuf, &'static str)>,
+}
+
+/// The documents below a folder. Links to files outside of it are skipped: whoever made the folder
+/// may have no right to read them, or to have agents read them.
+pub fn find(folder: &Path) -> Result<Found> {
+    let root = std::fs::canonicalize(folder);
+    let root = root.with_context(|| format!("looking for {}", folder.display()))?;
+    ensure!(root.is_dir(), "{} is not a folder", folder.display());
+    let mut found = Found::default();
     let mut open = vec![folder.to_owned()];
     while let Some(folder) = open.pop() {
         let entries = std::fs::read_dir(&folder);
         for entry in entries.with_context(|| format!("reading {}", folder.display()))? {
             let entry = entry.context("reading a folder")?;
+            let is_folder = entry.file_type().context("reading a folder")?.is_dir();
             let path = entry.path();
-            if entry.file_name().as_encoded_bytes().starts_with(b".") {
-                continue;
-            }
-            // Links to folders are not followed: they may lead in a circle.
-            if entry.file_type().context("reading a folder")?.is_dir() {
-                open.push(path);
-            } else if path.is_file()
-                && ENDINGS.contains(&ending(&path).as_str())
-                && is_within(&path)
-            {
-                found.push(path);
+            match reason_to_skip(&path, is_folder, &root) {
+                Some(reason) => found.skipped.push((path, reason)),
+                None if is_folder => open.push(path),
+                None => found.files.push(path),
             }
         }
     }
-    found.sort();
+    found.files.sort();
+    found.skipped.sort();
     Ok(found)
 }
 
-/// Reads a document; its title is the first one in it, or the name of the file.
-pub fn read(path: &Path) -> Result<Document> {
-    let (title, content) = match ending(path).as_str() {
-        "pdf" => (None, pdf_text(path)?),
-        "html" | "htm" => {
-            let html = text(path)?;
-            (html_text::title(&html), html_text::text(&html))
+fn reason_to_skip(path: &Path, is_folder: bool, root: &Path) -> Option<&'static str> {
+    let name = path.file_name()?.as_encoded_bytes();
+    let is_inside = || std::fs::canonicalize(path).is_ok_and(|it| it.starts_with(root));
+    Some(match name {
+        [b'.', ..] => "hidden",
+        _ if is_folder => return None,
+        [b'~', b'$', ..] => "a lock file of Office",
+        // Such links may form a cycle.
+        _ if path.is_dir() => "a link to a folder",
+        _ if !is_inside() => "a link that is broken or leads out of the folder",
+        _ if !path.is_file() || !EXTENSIONS.contains(&extension(path).as_str()) => {
+            "unsupported file type"
         }
-        _ => (None, text(path)?),
-    };
-    let first = || {
-        let mut lines = content.lines();
-        let title = lines.find_map(|line| line.strip_prefix("# "))?;
-        Some(title.trim().to_owned())
-    };
-    let name = path.file_stem().unwrap_or_default().to_string_lossy();
-    let title = title.or_else(first).filter(|it| !it.is_empty());
-    let title: String = title.unwrap_or_else(|| name.into_owned());
-    Ok(Document {
-        title: title.chars().take(500).collect(),
-        content,
+        _ => return None,
     })
 }
 
-fn ending(path: &Path) -> String {
-    let ending = path.extension().unwrap_or_default();
-    ending.to_string_lossy().to_ascii_lowercase()
+/// Reads a document as Markdown. Its title is the one that it declares, its first heading, or the
+/// name of the file.
+pub fn read(path: &Path) -> Result<Document> {
+    let size = std::fs::metadata(path).context("reading it")?.len();
+    ensure!(size > 0, "the file is empty");
+    let (title, content) = match extension(path).as_str() {
+        "pdf" => (None, pdf_text(path)?),
+        "docx" => (None, docx::read(path)?),
+        extension => {
+            ensure!(
+                size <= MAX_TEXT_BYTES,
+                "the file is larger than 64 MiB; split it"
+            );
+            from_text(extension, &std::fs::read(path).context("reading it")?)?
+        }
+    };
+    // Postgres stores no U+0000.
+    let content = content.replace('\0', "");
+    ensure!(!content.trim().is_empty(), "the file contains no text");
+    let name = path.file_stem().unwrap_or_default().to_string_lossy();
+    let title = title.map(|it| one_line(&it)).filter(|it| !it.is_empty());
+    let is_table = matches!(extension(path).as_str(), "csv" | "tsv");
+    let title = title
+        .as_deref()
+        .or_else(|| markup::first_heading(&content).filter(|_| !is_table));
+    let title = title
+        .unwrap_or(&name)
+        .chars()
+        .take(MAX_TITLE_CHARS)
+        .collect();
+    Ok(Document { title, content })
 }
 
-fn text(path: &Path) -> Result<String> {
-    let bytes = std::fs::read(path).context("reading it")?;
-    // Postgres holds no U+0000.
-    Ok(String::from_utf8_lossy(&bytes).replace('\0', ""))
+fn from_text(extension: &str, bytes: &[u8]) -> Result<(Option<String>, String)> {
+    if matches!(extension, "html" | "htm" | "xhtml") {
+        let text = text_file::decode(bytes, html::declared_encoding(bytes).as_deref())?;
+        return Ok(html::read(&text));
+    }
+    let text = text_file::decode(bytes, None)?;
+    Ok(match extension {
+        "md" | "markdown" => markup::markdown(&text),
+        "mdx" => markup::mdx(&text),
+        "rst" => (None, markup::restructured_text(&text)),
+        "csv" | "tsv" => (None, csv_file::read(&text)?),
+        _ => (None, text),
+    })
 }
 
-/// By poppler, where that is installed.
+impl Document {
+    /// The document in parts that the database accepts, cut between paragraphs where possible.
+    pub fn into_parts(self) -> Vec<Document> {
+        let mut parts = Vec::new();
+        let mut rest = self.content.as_str();
+        while !rest.is_empty() {
+            let most = &rest[..rest.floor_char_boundary(MAX_PART_BYTES)];
+            let gaps = ["\n\n", "\n", " "]
+                .into_iter()
+                .filter_map(|gap| most.rfind(gap));
+            let mut gaps = gaps.filter(|at| most.len() < rest.len() && *at > most.len() / 2);
+            let (content, after) = rest.split_at(gaps.next().unwrap_or(most.len()));
+            let title = match parts.len() {
+                0 => self.title.clone(),
+                before => format!("{} (part {})", self.title, before + 1),
+            };
+            let content = content.to_owned();
+            parts.push(Document { title, content });
+            rest = after.trim_start();
+        }
+        parts
+    }
+}
+
+fn extension(path: &Path) -> String {
+    let extension = path.extension().unwrap_or_default();
+    extension.to_string_lossy().to_ascii_lowercase()
+}
+
+fn one_line(text: &str) -> String {
+    text.replace('\0', "")
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
 fn pdf_text(path: &Path) -> Result<String> {
     let output = Command::new("pdftotext")
-        .args(["-q", "-nopgbrk", "-enc", "UTF-8"])
+        .args(["-nopgbrk", "-enc", "UTF-8"])
         .arg(path)
         .arg("-")
         .output()
-        .context("PDF takes pdftotext: apt-get install poppler-utils")?;
+        .context("reading PDF files needs pdftotext: apt-get install poppler-utils")?;
     if !output.status.success() {
         let said = String::from_utf8_lossy(&output.stderr);
-        bail!("pdftotext cannot read it: {}", said.trim());
+        ensure!(
+            !said.contains("password"),
+            "the PDF is protected by a password"
+        );
+        bail!(
+            "the PDF is damaged: {}",
+            said.lines().next().unwrap_or_default()
+        );
     }
-    Ok(String::from_utf8_lossy(&output.stdout).replace('\0', ""))
+    let text = String::from_utf8_lossy(&output.stdout).into_owned();
+    ensure!(
+        !text.trim().is_empty(),
+        "the PDF has no text layer, as in a scan; add one with an OCR program such as ocrmypdf"
+    );
+    Ok(text)
 }
 
 #[cfg(test)]
@@ -118,7 +210,13 @@ mod tests {
             std::fs::write(folder.join(name), text).expect("written");
         }
         let found = find(&folder).expect("readable");
+        let skipped = [
+            (folder.join("b/.hidden"), "hidden"),
+            (folder.join("program.rs"), "unsupported file type"),
+        ];
+        assert_eq!(found.skipped, skipped);
         let titles: Vec<String> = found
+            .files
             .iter()
             .map(|path| read(path).expect("readable").title)
             .collect();
@@ -153,6 +251,40 @@ trailer <</Root 1 0 R>>
     }
 
     #[test]
+    fn a_file_without_text_is_refused_with_the_cause() {
+        for (extension, bytes, cause) in [
+            ("pdf", PDF.replace("Tj", "  "), "no text layer"),
+            ("pdf", "%PDF-1.4".to_owned(), "damaged"),
+            ("pdf", String::new(), "is empty"),
+            ("md", " \n".to_owned(), "contains no text"),
+            ("docx", "no zip".to_owned(), "not a Word document"),
+        ] {
+            let file = std::env::temp_dir().join(format!("devart-{}.{extension}", random::word(8)));
+            std::fs::write(&file, bytes).expect("written");
+            let refusal = read(&file).expect_err(cause).to_string();
+            std::fs::remove_file(&file).expect("removed");
+            assert!(refusal.contains(cause), "{refusal}");
+        }
+    }
+
+    #[test]
+    fn a_long_document_is_cut_into_parts_and_loses_nothing() {
+        for (unit, gap) in [("A paragraph.\n\n", "\n\n"), ("退", "")] {
+            let content = unit.repeat(3_000_000 / unit.len());
+            let title = "Book".to_owned();
+            let parts = Document {
+                title,
+                content: content.clone(),
+            }
+            .into_parts();
+            assert_eq!((parts.len(), &*parts[2].title), (3, "Book (part 3)"));
+            let parts: Vec<String> = parts.into_iter().map(|it| it.content).collect();
+            assert!(parts.iter().all(|it| it.len() <= MAX_PART_BYTES));
+            assert!(parts.join(gap) == content);
+        }
+    }
+
+    #[test]
     fn a_link_brings_nothing_from_elsewhere() {
         let folder = std::env::temp_dir().join(format!("devart-docs-{}", random::word(8)));
         let docs = folder.join("docs");
@@ -165,6 +297,6 @@ trailer <</Root 1 0 R>>
         }
         let found = find(&docs).expect("readable");
         std::fs::remove_dir_all(&folder).expect("removed");
-        assert_eq!(found, [docs.join("a.txt"), docs.join("b.txt")]);
+        assert_eq!(found.files, [docs.join("a.txt"), docs.join("b.txt")]);
     }
 }

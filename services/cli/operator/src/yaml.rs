@@ -1,7 +1,7 @@
 //! YAML as JSON, with the line of each part, so that a mistake is told where it is.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail, ensure};
 use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
@@ -10,6 +10,10 @@ use serde_json::{Map, Number, Value};
 /// Parts of a document, those that aliases repeat included.
 const MOST_PARTS: usize = 200_000;
 const MOST_LEVELS: usize = 64;
+/// Stands for the merge key `<<`, which a quoted "<<" is not. No YAML text contains it.
+const MERGE: &str = "\0<<";
+const NEEDS_QUOTES: &str =
+    "a value that starts with {{ needs quotes, as in title_template: \"{{ run.id }}\"";
 
 /// A document, and where its parts are.
 #[derive(Debug)]
@@ -17,9 +21,20 @@ pub struct Document {
     pub value: Value,
     /// The line of each part by its path: `templates.0.key`.
     lines: BTreeMap<String, usize>,
+    /// The top-level keys whose values have an anchor.
+    anchored: BTreeSet<String>,
 }
 
 impl Document {
+    /// Removes the top-level keys that are no fields and exist for aliases to refer to:
+    /// `defaults: &defaults`, and as in Docker Compose those that start with `x-`.
+    pub fn drop_anchor_holders(&mut self, is_field: impl Fn(&str) -> bool) {
+        if let Value::Object(members) = &mut self.value {
+            let is_holder = |key: &str| key.starts_with("x-") || self.anchored.contains(key);
+            members.retain(|key, _| is_field(key) || !is_holder(key));
+        }
+    }
+
     /// The line of the part that a path names, or of the nearest part around it. An element of a
     /// list may be named by its `key`: `templates.review.condition`.
     pub fn line_of(&self, path: &str) -> Option<usize> {
@@ -72,6 +87,7 @@ struct Reader {
     path: Vec<String>,
     lines: BTreeMap<String, usize>,
     anchors: BTreeMap<usize, Value>,
+    anchored: BTreeSet<String>,
     parts: usize,
     done: Option<Value>,
 }
@@ -86,13 +102,17 @@ pub fn read(text: &str) -> Result<Document> {
         path: Vec::new(),
         lines: BTreeMap::new(),
         anchors: BTreeMap::new(),
+        anchored: BTreeSet::new(),
         parts: 0,
         done: None,
     };
     for event in Parser::new_from_str(text) {
         let (event, span) = match event {
             Ok(event) => event,
-            Err(error) => bail!("line {}: {}", error.marker().line(), error.info()),
+            Err(error) => {
+                let line = error.marker().line();
+                bail!("line {line}: {}", hint(text, line).unwrap_or(error.info()));
+            }
         };
         let line = span.start.line();
         if let Err(error) = reader.take(event, line) {
@@ -102,16 +122,80 @@ pub fn read(text: &str) -> Result<Document> {
     Ok(Document {
         value: reader.done.unwrap_or(Value::Null),
         lines: reader.lines,
+        anchored: reader.anchored,
     })
+}
+
+/// The usual cause of a syntax error in this line, if it has one.
+fn hint(text: &str, line: usize) -> Option<&'static str> {
+    // A key without a space after its colon is noticed one line later.
+    let before = line.checked_sub(2).and_then(|at| text.lines().nth(at));
+    let line = text.lines().nth(line.checked_sub(1)?)?;
+    if line.trim_start_matches(' ').starts_with('\t') {
+        return Some("YAML is indented with spaces, not tabs");
+    }
+    if line.starts_with("```") {
+        return Some("remove the Markdown code fence (```) around the YAML");
+    }
+    if before
+        .into_iter()
+        .chain([line])
+        .any(|it| it.contains(":\u{a0}"))
+        || line.trim_start_matches(' ').starts_with('\u{a0}')
+    {
+        return Some("replace the no-break space (U+00A0) with an ordinary space");
+    }
+    let line = line.trim_start_matches([' ', '-']);
+    let value = line
+        .split_once(": ")
+        .map_or(line, |(_, value)| value.trim_start());
+    let value = value.split(" #").next()?;
+    match value.chars().next()? {
+        _ if value.starts_with("{{") => Some(NEEDS_QUOTES),
+        _ if value.starts_with("{%") => Some("a value that starts with {% needs quotes"),
+        '@' | '`' | '%' => Some("a value that starts with @, ` or % needs quotes"),
+        '"' | '\'' | '[' | '{' => None,
+        _ if value.contains(": ") => Some("a value that contains \": \" needs quotes"),
+        _ => None,
+    }
+}
+
+/// Applies a merge key. The mapping's own keys win, then those of earlier mappings in a list.
+fn merge(mut members: Map<String, Value>) -> Result<Map<String, Value>> {
+    let sources = match members.remove(MERGE) {
+        None => Vec::new(),
+        Some(Value::Array(sources)) => sources,
+        Some(source) => vec![source],
+    };
+    for source in sources {
+        let Value::Object(source) = source else {
+            bail!("<< must be followed by a mapping or a list of mappings, such as *defaults");
+        };
+        for (name, value) in source {
+            members.entry(name).or_insert(value);
+        }
+    }
+    Ok(members)
 }
 
 impl Reader {
     fn take(&mut self, event: Event, line: usize) -> Result<()> {
+        if let Event::SequenceStart(1.., _)
+        | Event::MappingStart(1.., _)
+        | Event::Scalar(_, _, 1.., _) = event
+            && let [(Open::Object(_, Some(name)), _)] = &self.open[..]
+        {
+            self.anchored.insert(name.clone());
+        }
         match event {
-            Event::DocumentStart(_) => {
-                ensure!(self.done.is_none(), "there must be one document only");
+            Event::DocumentStart(_) | Event::DocumentEnd | Event::StreamEnd => Ok(()),
+            // A file may end with `---`, which starts an empty document.
+            Event::Scalar(text, ScalarStyle::Plain, ..)
+                if self.done.is_some() && matches!(&*text, "" | "~") =>
+            {
                 Ok(())
             }
+            _ if self.done.is_some() => bail!("there must be one document only"),
             Event::SequenceStart(anchor, _) => self.begin(Open::List(Vec::new()), anchor, line),
             Event::MappingStart(anchor, _) => {
                 self.begin(Open::Object(Map::new(), None), anchor, line)
@@ -128,7 +212,16 @@ impl Reader {
             Event::Scalar(text, style, anchor, tag) => {
                 if let Some((Open::Object(members, name @ None), _)) = self.open.last_mut() {
                     ensure!(!members.contains_key(&*text), "{text} is given twice");
-                    *name = Some(text.into_owned());
+                    let is_merge = text == "<<" && style == ScalarStyle::Plain;
+                    ensure!(
+                        !(is_merge && members.contains_key(MERGE)),
+                        "<< is given twice; merge several mappings as <<: [*a, *b]"
+                    );
+                    *name = Some(if is_merge {
+                        MERGE.to_owned()
+                    } else {
+                        text.into_owned()
+                    });
                     return Ok(());
                 }
                 let value = scalar(text, style, tag.as_deref())?;
@@ -143,7 +236,9 @@ impl Reader {
 
     fn begin(&mut self, open: Open, anchor: usize, line: usize) -> Result<()> {
         let is_name = matches!(self.open.last(), Some((Open::Object(_, None), _)));
-        ensure!(!is_name, "a name must be a text");
+        // YAML reads `{{ x }}` as a mapping whose key is a mapping.
+        ensure!(!(is_name && matches!(open, Open::Object(..))), NEEDS_QUOTES);
+        ensure!(!is_name, "a key must be a string");
         ensure!(
             self.open.len() < MOST_LEVELS,
             "it is nested deeper than {MOST_LEVELS} levels"
@@ -156,7 +251,7 @@ impl Reader {
     fn end(&mut self) -> Result<()> {
         let (value, anchor) = match self.open.pop() {
             Some((Open::List(items), anchor)) => (Value::Array(items), anchor),
-            Some((Open::Object(members, _), anchor)) => (Value::Object(members), anchor),
+            Some((Open::Object(members, _), anchor)) => (Value::Object(merge(members)?), anchor),
             None => return Ok(()),
         };
         if anchor > 0 {
@@ -287,6 +382,36 @@ mod tests {
             "line 1: the tag !secret means nothing here"
         );
         assert!(told("a: 1\n---\nb: 2").contains("one document only"));
+    }
+
+    #[test]
+    fn merge_keys_are_applied_and_the_keys_that_hold_them_dropped() {
+        let text = "defaults: &d {a: 1, b: 1}\nx-more: {m: &m {b: 2, c: 2}}\nname: &n w\nlist:\n\
+                    - {a: 0, <<: *d}\n- {<<: [*m, *d]}\n- {'<<': *n}\n---\n";
+        let mut document = read(text).expect("YAML");
+        document.drop_anchor_holders(|key| key == "name");
+        let list = json!([{"a": 0, "b": 1}, {"a": 1, "b": 2, "c": 2}, {"<<": "w"}]);
+        assert_eq!(document.value, json!({"name": "w", "list": list}));
+        assert!(told("a: {<<: 1}").contains("<< must be followed by a mapping"));
+    }
+
+    #[test]
+    fn a_value_that_needs_quotes_is_told_so() {
+        for line in [
+            "title: {{ run.id }}",
+            "title: {{ run.id }} is done",
+            "title: {{ a | default('x') }}: {{ b }}",
+            "title: Review: {{ run.id }}",
+            "title: {% if a %}b{% endif %}",
+            "payload: {id: {{ run.id }}}",
+            "files: [{{ item }}]",
+        ] {
+            let told = told(&format!("name: w\n{line}\nb: 1"));
+            assert!(
+                told.starts_with("line 2: ") && told.contains("needs quotes"),
+                "{line}: {told}"
+            );
+        }
     }
 
     #[test]

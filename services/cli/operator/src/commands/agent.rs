@@ -7,7 +7,7 @@ use sqlx::Connection;
 
 /// Registers an agent; gives its key, which is nowhere else to be had.
 pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
-    let mut connection = super::connect().await?;
+    let mut connection = super::connect_to_change().await?;
     let row: Value = sqlx::query_scalar("select devart.register_agent($1, $2)")
         .bind(name)
         .bind(capabilities)

@@ -8,6 +8,7 @@ use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::ids::GivenId;
 use crate::{names, people};
 
 /// Whose vote it is.
@@ -22,13 +23,13 @@ pub struct Voter {
 #[derive(Debug, Args)]
 pub struct Inbox {
     /// All of one approval: with the exact action, or with all that is in the task
-    id: Option<Uuid>,
+    id: Option<GivenId>,
 }
 
 /// What is approved.
 #[derive(Debug, Args)]
 pub struct Approve {
-    id: Uuid,
+    id: GivenId,
     /// Kept with the vote
     #[arg(long, value_parser = comment)]
     comment: Option<String>,
@@ -39,7 +40,7 @@ pub struct Approve {
 /// What is refused or sent back.
 #[derive(Debug, Args)]
 pub struct Refuse {
-    id: Uuid,
+    id: GivenId,
     /// Told to whoever asked
     #[arg(value_parser = comment)]
     why: String,
@@ -50,7 +51,7 @@ pub struct Refuse {
 /// Whose vote goes to whom.
 #[derive(Debug, Args)]
 pub struct Delegate {
-    id: Uuid,
+    id: GivenId,
     /// Who votes instead
     #[arg(value_parser = names::email)]
     to: String,
@@ -60,7 +61,7 @@ pub struct Delegate {
 }
 
 struct Decision<'a> {
-    approval_id: Uuid,
+    approval: &'a GivenId,
     /// As devart.decide_approval knows it.
     name: &'static str,
     comment: Option<&'a str>,
@@ -129,22 +130,25 @@ const TROUBLES: &str = "
 /// Shows what waits for people: approvals, then all else, the oldest first.
 pub async fn inbox(it: &Inbox) -> Result<()> {
     let mut connection = super::connect().await?;
+    let kinds = ["approval", "task", "run", "service", "agent"];
+    let id = match &it.id {
+        Some(id) => Some(id.resolve(&mut connection, &kinds).await?),
+        None => None,
+    };
     let waiting: Vec<Waiting> = sqlx::query_as(WAITING)
-        .bind(it.id)
+        .bind(id)
         .fetch_all(&mut connection)
         .await
         .context("looking at what waits")?;
     // What comes right after the id before it is the one that is asked for.
-    let before = it
-        .id
-        .map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
+    let before = id.map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
     let troubles: Vec<Trouble> = sqlx::query_as(TROUBLES)
-        .bind(it.id)
+        .bind(id)
         .bind(before)
         .fetch_all(&mut connection)
         .await
         .context("looking at what failed or stands still")?;
-    match (&waiting[..], it.id) {
+    match (&waiting[..], id) {
         ([], _) if troubles.is_empty() => say!("Nothing waits for people."),
         ([one], Some(_)) => one.show(),
         (all, _) => all.iter().for_each(Waiting::list),
@@ -156,7 +160,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
 /// Votes for it.
 pub async fn approve(it: &Approve) -> Result<()> {
     let decision = Decision {
-        approval_id: it.id,
+        approval: &it.id,
         name: "approve",
         comment: it.comment.as_deref(),
         delegate_to: None,
@@ -176,7 +180,7 @@ pub async fn revise(it: &Refuse) -> Result<()> {
 
 async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
     let decision = Decision {
-        approval_id: it.id,
+        approval: &it.id,
         name,
         comment: Some(&it.why),
         delegate_to: None,
@@ -190,7 +194,7 @@ pub async fn delegate(it: &Delegate) -> Result<()> {
     let to = people::account(&mut connection, &it.to).await?;
     close(connection).await?;
     let decision = Decision {
-        approval_id: it.id,
+        approval: &it.id,
         name: "delegate",
         comment: None,
         delegate_to: Some(to),
@@ -199,7 +203,11 @@ pub async fn delegate(it: &Delegate) -> Result<()> {
 }
 
 async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let mut connection = super::connect_to_change().await?;
+    let approval_id = decision
+        .approval
+        .resolve(&mut connection, &["approval"])
+        .await?;
     let mut transaction = connection.begin().await.context("beginning")?;
     if let Some(email) = person {
         let person = people::account(&mut transaction, email).await?;
@@ -211,7 +219,7 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
          ), d.quorum, d.is_own_request
          from devart.decide_approval($1, $2, $3, delegate_to => $4) d",
     )
-    .bind(decision.approval_id)
+    .bind(approval_id)
     .bind(decision.name)
     .bind(decision.comment)
     .bind(decision.delegate_to)

@@ -7,13 +7,14 @@ use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
+use crate::ids::GivenId;
 use crate::{columns, names};
 
 /// What to tell of.
 #[derive(Debug, Args)]
 pub struct Costs {
     /// One task: what it has cost, and why it is flagged
-    task: Option<Uuid>,
+    task: Option<GivenId>,
     /// How many days to look back
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(i32).range(1..=3660))]
     days: i32,
@@ -122,8 +123,12 @@ struct Attempt {
 /// When there is no such task, it is not flagged and should be unflagged, or the database does not
 /// answer.
 pub async fn run(it: &Costs) -> Result<()> {
-    let mut connection = super::connect().await?;
-    match (it.task, &it.unflag) {
+    let mut connection = super::connect_for(it.unflag.is_none()).await?;
+    let task_id = match &it.task {
+        Some(task) => Some(task.resolve(&mut connection, &["task"]).await?),
+        None => None,
+    };
+    match (task_id, &it.unflag) {
         (Some(task_id), Some(reason)) => unflag(&mut connection, task_id, reason).await?,
         (Some(task_id), None) => tell_of(&mut connection, task_id).await?,
         (None, _) => overview(&mut connection, it.days).await?,

@@ -85,12 +85,16 @@ pub struct SetRule {
     trusted: bool,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Github) -> Result<()> {
     if let Github::AppManifest(it) = &command {
         return app::show(it);
     }
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(
+        command,
+        Github::Rules { command: None } | Github::Deliveries { .. }
+    );
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Github::Rules { command: None } => list_rules(db).await?,

@@ -1,17 +1,16 @@
 //! `devart knowledge`: documents that people and agents search in.
 
-use std::path::{Path, PathBuf};
+mod import;
+
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, Subcommand};
-use devart_common::progress::Stage;
 use devart_common::{database, output};
-use serde_json::json;
 use sqlx::{Connection, PgConnection};
-use uuid::Uuid;
 
-use crate::documents;
+pub use import::{Imported, import};
 
 /// How long a search waits until what is asked has a vector.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -19,8 +18,8 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// What can be done with knowledge.
 #[derive(Debug, Subcommand)]
 pub enum Knowledge {
-    /// Add the documents of a folder: Markdown, text, HTML, and PDF where poppler-utils is
-    /// installed. Again it adds what is new, and replaces what has changed
+    /// Add the documents of a folder: Markdown, MDX, reStructuredText, text, HTML, CSV, Word
+    /// (.docx), and PDF where poppler-utils is installed. A later import updates them
     Import(Import),
     /// Show the passages that say most about something
     Search(Search),
@@ -34,7 +33,8 @@ pub enum Knowledge {
 #[derive(Debug, Args)]
 pub struct Import {
     folder: PathBuf,
-    /// What their sources begin with; the folder's name when left out
+    /// What their sources begin with; by default the folder's name, preceded by its parent's if
+    /// another folder was imported under that name
     #[arg(long = "as", value_name = "NAME")]
     name: Option<String>,
     /// Delete what was imported under this name before and is in the folder no more
@@ -60,130 +60,18 @@ pub struct Remove {
     source: String,
 }
 
-/// How many documents became what.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Imported {
-    pub new: usize,
-    pub changed: usize,
-    pub unchanged: usize,
-    pub removed: u64,
-}
-
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Knowledge) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(command, Knowledge::Search(_) | Knowledge::List);
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
-        Knowledge::Import(it) => import_folder(db, &it).await?,
+        Knowledge::Import(it) => import::run(db, &it).await?,
         Knowledge::Search(it) => search(db, &it).await?,
         Knowledge::List => list(db).await?,
         Knowledge::Remove(it) => remove(db, &it.source).await?,
     }
     connection.close().await.context("closing the connection")
-}
-
-async fn import_folder(db: &mut PgConnection, it: &Import) -> Result<()> {
-    let folder = std::fs::canonicalize(&it.folder);
-    let folder = folder.with_context(|| format!("looking for {}", it.folder.display()))?;
-    let folders_name = folder.file_name().unwrap_or_default().to_string_lossy();
-    let name = it.name.clone().unwrap_or_else(|| folders_name.into_owned());
-    let stage = Stage::begin("import");
-    let trust = if it.external { "external" } else { "internal" };
-    let imported = import(db, &folder, &name, trust, it.remove_missing, &stage).await;
-    let told = imported.map(|(done, failed)| {
-        let what = format!(
-            "{} new, {} changed, {} as they were, {} removed",
-            done.new, done.changed, done.unchanged, done.removed
-        );
-        (failed, what)
-    });
-    let failed = stage.end(told)?;
-    failed.iter().for_each(|why| warn!("  {why}"));
-    ensure!(
-        failed.is_empty(),
-        "{} files were not imported",
-        failed.len()
-    );
-    Ok(())
-}
-
-/// Adds the documents of a folder as `name/path`. One that cannot be read or is refused keeps none
-/// of the others: gives why, too. trust: external for what strangers wrote, else internal.
-pub async fn import(
-    db: &mut PgConnection,
-    folder: &Path,
-    name: &str,
-    trust: &str,
-    remove_missing: bool,
-    stage: &Stage,
-) -> Result<(Imported, Vec<String>)> {
-    let files = documents::find(folder)?;
-    let (mut done, mut failed, mut sources) = (Imported::default(), Vec::new(), Vec::new());
-    for (number, file) in files.iter().enumerate() {
-        stage.progress(format!("{number} of {} documents", files.len()));
-        let path = file.strip_prefix(folder).unwrap_or(file).to_string_lossy();
-        let source = format!("{name}/{path}");
-        match add(db, file, &source, name, trust).await {
-            Ok((true, _)) => done.new += 1,
-            Ok((false, true)) => done.changed += 1,
-            Ok((false, false)) => done.unchanged += 1,
-            Err(error) => failed.push(format!("{path}: {error:#}")),
-        }
-        sources.push(source);
-    }
-    if remove_missing {
-        done.removed = remove_others(db, &format!("{name}/"), &sources).await?;
-    }
-    Ok((done, failed))
-}
-
-/// Deletes the documents whose sources begin so and are none of these. Each by itself, since it
-/// waits for bridges that are storing its vectors, which may wait for those of another.
-async fn remove_others(
-    db: &mut PgConnection,
-    beginning: &str,
-    sources: &[String],
-) -> sqlx::Result<u64> {
-    let ids: Vec<Uuid> = sqlx::query_scalar(
-        "select k.id from devart.knowledge_base k
-         where k.chunk_of is null and k.source ^@ $1 and k.source <> all ($2)",
-    )
-    .bind(beginning)
-    .bind(sources)
-    .fetch_all(&mut *db)
-    .await?;
-    let mut removed = 0;
-    for id in ids {
-        let is_removed: bool = sqlx::query_scalar("select devart.delete_knowledge($1)")
-            .bind(id)
-            .fetch_one(&mut *db)
-            .await?;
-        removed += u64::from(is_removed);
-    }
-    Ok(removed)
-}
-
-/// Gives whether the document is new, and whether it has changed.
-async fn add(
-    db: &mut PgConnection,
-    file: &Path,
-    source: &str,
-    name: &str,
-    trust: &str,
-) -> Result<(bool, bool)> {
-    let document = documents::read(file)?;
-    let added = sqlx::query_as(
-        "select k.created_at = now(), k.updated_at = now()
-         from devart.add_knowledge($1, $2, $3, $4, $5::text::devart.task_trust) k",
-    )
-    .bind(&document.title)
-    .bind(&document.content)
-    .bind(json!({"collection": name}))
-    .bind(source)
-    .bind(trust)
-    .fetch_one(db)
-    .await;
-    added.map_err(refusal)
 }
 
 /// devart's own words are for people.
@@ -303,14 +191,17 @@ async fn list(db: &mut PgConnection) -> Result<()> {
 }
 
 async fn remove(db: &mut PgConnection, source: &str) -> Result<()> {
-    let removed: Option<bool> = sqlx::query_scalar(
+    let removed: Vec<bool> = sqlx::query_scalar(
         "select devart.delete_knowledge(k.id) from devart.knowledge_base k
-         where k.chunk_of is null and k.source = $1",
+         where k.chunk_of is null and (k.source = $1 or k.source ^@ ($1 || '#') and k.metadata ? 'part')",
     )
     .bind(source)
-    .fetch_optional(db)
+    .fetch_all(db)
     .await?;
-    ensure!(removed == Some(true), "there is no such document: {source}");
+    ensure!(
+        removed.contains(&true),
+        "there is no such document: {source}"
+    );
     say!("{source} is deleted");
     Ok(())
 }

@@ -14,7 +14,8 @@ use serde_json::Value;
 use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 
-use super::workflow::{explain, open, variables};
+use super::workflow::{explain, open};
+use crate::variables;
 
 /// What can be done with the marketplace.
 #[derive(Debug, Subcommand)]
@@ -136,13 +137,17 @@ pub struct Card {
     url: String,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Marketplace) -> Result<()> {
     if let Marketplace::Schema = command {
         output::print(AGENT_SCHEMA);
         return Ok(());
     }
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(
+        command,
+        Marketplace::Search(_) | Marketplace::Show(_) | Marketplace::Card(_)
+    );
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Marketplace::Publish(it) => publish(db, &it).await?,
@@ -328,12 +333,22 @@ struct Installed {
 }
 
 async fn install(db: &mut PgConnection, it: &Install) -> Result<()> {
+    let manifest: Option<Value> = sqlx::query_scalar(
+        "select i.manifest from devart.marketplace_items i
+         where i.name = $1 and i.version = coalesce(
+             $2, (select m.version from devart.marketplace m where m.name = $1))",
+    )
+    .bind(&it.item.name)
+    .bind(&it.item.version)
+    .fetch_optional(&mut *db)
+    .await?;
+    let schema = &manifest.unwrap_or_default()["configuration_schema"];
     let Json(installed): Json<Installed> =
         sqlx::query_scalar("select devart.install_item($1, $2, $3, $4)")
             .bind(&it.item.name)
             .bind(&it.item.version)
             .bind(&it.agent_name)
-            .bind(Json(variables(&it.configuration)?))
+            .bind(Json(variables::parse(&it.configuration, schema)?))
             .fetch_one(db)
             .await
             .map_err(refusal)?;

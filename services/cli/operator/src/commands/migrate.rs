@@ -1,18 +1,14 @@
 //! `devart migrate`: brings a database to the current schema.
 
 use anyhow::Result;
-use devart_common::installation::Installation;
-use devart_common::layout::Layout;
 
-/// Migrates the named database, or this installation's.
+use crate::target::Target;
+
+/// Migrates the named database, that of `DATABASE_URL`, or this clone's.
 pub async fn run(database_url: Option<String>) -> Result<()> {
-    let url = match database_url {
-        Some(url) => url,
-        None => Installation::open(&Layout::find()?)?
-            .database_url()?
-            .to_owned(),
-    };
-    let report = devart_migrate::migrate(&url).await?;
+    let target = Target::given_or_found(database_url)?;
+    target.announce()?;
+    let report = devart_migrate::migrate(&target.url).await?;
     for name in &report.applied {
         say!("  applied {name}");
     }

@@ -2,6 +2,7 @@
 
 pub mod agent;
 pub mod approval;
+pub mod backup;
 pub mod costs;
 pub mod github;
 pub mod knowledge;
@@ -9,6 +10,7 @@ pub mod marketplace;
 pub mod migrate;
 pub mod model;
 pub mod outbox;
+pub mod restore;
 pub mod sandbox;
 pub mod schedule;
 pub mod service_account;
@@ -20,20 +22,28 @@ pub mod user;
 pub mod why;
 pub mod workflow;
 
-use anyhow::{Context, Result};
-use devart_common::database;
-use devart_common::installation::Installation;
-use devart_common::layout::Layout;
+use anyhow::Result;
 use sqlx::PgConnection;
 
-/// Connects to this installation's database, or without one to that of `DATABASE_URL`.
+use crate::target::Target;
+
+/// Connects to the database of [`Target::find`], for a command that only reads.
 async fn connect() -> Result<PgConnection> {
-    let installation = Layout::find().and_then(|layout| Installation::open(&layout));
-    match (installation, std::env::var("DATABASE_URL")) {
-        (Ok(installation), _) => installation.connect().await,
-        (Err(_), Ok(url)) => database::connect(&url)
-            .await
-            .context("connecting to the database of DATABASE_URL"),
-        (Err(error), Err(_)) => Err(error.context("no database: DATABASE_URL is not set either")),
+    Target::find()?.connect().await
+}
+
+/// Connects and says which database it is, for a command that changes something.
+async fn connect_to_change() -> Result<PgConnection> {
+    let target = Target::find()?;
+    let connection = target.connect().await?;
+    target.announce()?;
+    Ok(connection)
+}
+
+/// One of the two.
+async fn connect_for(is_read_only: bool) -> Result<PgConnection> {
+    match is_read_only {
+        true => connect().await,
+        false => connect_to_change().await,
     }
 }

@@ -73,7 +73,7 @@ struct Row {
 
 /// Does it on this installation's database, or without one on that of `DATABASE_URL`.
 pub async fn run(command: Model) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let mut connection = super::connect_for(matches!(command, Model::List)).await?;
     let db = &mut connection;
     match command {
         Model::Add(model) => add(db, &model).await?,

@@ -60,9 +60,10 @@ pub struct Purge {
     topic: Option<String>,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Outbox) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(command, Outbox::List(_));
+    let mut connection = super::connect_for(is_read_only).await?;
     match command {
         Outbox::List(list) if list.topic.is_some() || list.buried => {
             messages(&mut connection, &list).await?;

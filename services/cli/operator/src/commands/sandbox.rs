@@ -20,7 +20,9 @@ use uuid::Uuid;
 
 use super::token;
 use crate::api::Api;
+use crate::ids::GivenId;
 use crate::people::Role;
+use crate::target::Target;
 use crate::{columns, names};
 
 /// How long one that is asked for may take before it runs.
@@ -73,7 +75,7 @@ pub struct Request {
 /// A command.
 #[derive(Debug, Args)]
 pub struct Run {
-    id: Uuid,
+    id: GivenId,
     /// After how many seconds it is ended
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3600))]
     timeout: u32,
@@ -85,7 +87,7 @@ pub struct Run {
 /// Which lines.
 #[derive(Debug, Args)]
 pub struct Logs {
-    id: Uuid,
+    id: GivenId,
     /// Go on until it ends
     #[arg(short, long)]
     follow: bool,
@@ -97,7 +99,7 @@ pub struct Logs {
 /// More time.
 #[derive(Debug, Args)]
 pub struct Extend {
-    id: Uuid,
+    id: GivenId,
     #[arg(value_parser = clap::value_parser!(i32).range(1..))]
     seconds: i32,
 }
@@ -105,7 +107,7 @@ pub struct Extend {
 /// What ends.
 #[derive(Debug, Args)]
 pub struct Stop {
-    id: Uuid,
+    id: GivenId,
     /// Told to people
     #[arg(long, value_parser = reason)]
     reason: Option<String>,
@@ -115,21 +117,24 @@ fn reason(text: &str) -> Result<String, String> {
     names::line(text, 1000)
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`; what is done in
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's; what is done in
 /// a sandbox goes through the API.
 pub async fn run(command: Sandbox) -> Result<()> {
     match command {
         Sandbox::Run(it) => run_in(&it).await,
         Sandbox::Logs(it) => logs(&it).await,
-        Sandbox::List(it) => with_database(async |db| list(db, it.all).await).await,
-        Sandbox::Request(it) => with_database(async |db| request(db, &it).await).await,
-        Sandbox::Extend(it) => with_database(async |db| extend(db, &it).await).await,
-        Sandbox::Stop(it) => with_database(async |db| stop(db, &it).await).await,
+        Sandbox::List(it) => with_database(true, async |db| list(db, it.all).await).await,
+        Sandbox::Request(it) => with_database(false, async |db| request(db, &it).await).await,
+        Sandbox::Extend(it) => with_database(false, async |db| extend(db, &it).await).await,
+        Sandbox::Stop(it) => with_database(false, async |db| stop(db, &it).await).await,
     }
 }
 
-async fn with_database(work: impl AsyncFnOnce(&mut PgConnection) -> Result<()>) -> Result<()> {
-    let mut connection = super::connect().await?;
+async fn with_database(
+    is_read_only: bool,
+    work: impl AsyncFnOnce(&mut PgConnection) -> Result<()>,
+) -> Result<()> {
+    let mut connection = super::connect_for(is_read_only).await?;
     work(&mut connection).await?;
     connection.close().await.context("closing the connection")
 }
@@ -254,7 +259,7 @@ async fn extend(db: &mut PgConnection, it: &Extend) -> Result<()> {
         "select to_char(expires_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"')
          from devart.extend_sandbox($1, $2)",
     )
-    .bind(it.id)
+    .bind(it.id.resolve(db, &["sandbox"]).await?)
     .bind(it.seconds)
     .fetch_one(db)
     .await
@@ -267,7 +272,7 @@ async fn extend(db: &mut PgConnection, it: &Extend) -> Result<()> {
 async fn stop(db: &mut PgConnection, it: &Stop) -> Result<()> {
     let status: String =
         sqlx::query_scalar("select status::text from devart.terminate_sandbox($1, $2)")
-            .bind(it.id)
+            .bind(it.id.resolve(db, &["sandbox"]).await?)
             .bind(&it.reason)
             .fetch_one(db)
             .await
@@ -289,11 +294,9 @@ struct Outcome {
 /// Ends this process as the command has ended.
 async fn run_in(it: &Run) -> Result<()> {
     let body = json!({"command": it.command, "timeout_seconds": it.timeout});
-    let path = format!("/api/sandboxes/{}/exec", it.id);
-    let answer = api()
-        .await?
-        .follow(Method::POST, &path, Some(&body))
-        .await?;
+    let api = api().await?;
+    let path = format!("/api/sandboxes/{}/exec", full_id(&api, &it.id).await?);
+    let answer = api.follow(Method::POST, &path, Some(&body)).await?;
     let outcome: Outcome = answer.json().await.context("the answer broke off")?;
     write(&mut stdout(), &outcome.stdout, stdout().is_terminal());
     write(&mut stderr(), &outcome.stderr, stderr().is_terminal());
@@ -309,8 +312,12 @@ async fn run_in(it: &Run) -> Result<()> {
 
 async fn logs(it: &Logs) -> Result<()> {
     let which = format!("follow={}&tail_lines={}", it.follow, it.lines);
-    let path = format!("/api/sandboxes/{}/logs?{which}", it.id);
-    let mut answer = api().await?.follow(Method::GET, &path, None).await?;
+    let api = api().await?;
+    let path = format!(
+        "/api/sandboxes/{}/logs?{which}",
+        full_id(&api, &it.id).await?
+    );
+    let mut answer = api.follow(Method::GET, &path, None).await?;
     let is_terminal = stdout().is_terminal();
     let mut cut = Vec::new();
     while let Some(piece) = answer.chunk().await.context("the log broke off")? {
@@ -345,20 +352,32 @@ fn write(target: &mut impl Write, text: &str, is_terminal: bool) {
     let _ = target.flush();
 }
 
-/// This installation's API, as a supervisor; or without one that of `DEVART_API_URL`, as whoever
-/// `DEVART_TOKEN` is for.
-async fn api() -> Result<Api> {
-    let layout = Layout::find()?;
-    match Installation::open(&layout) {
-        Ok(installation) => {
-            let token = token::make(&layout, Role::Supervisor, 2).await?;
-            Api::new(installation.get("API_URL")?, &token)
-        }
-        Err(error) => match (var("DEVART_API_URL"), var("DEVART_TOKEN")) {
-            (Ok(url), Ok(token)) => Api::new(url.trim_end_matches('/'), &token),
-            _ => Err(error.context("no API: DEVART_API_URL is not set either")),
-        },
+async fn full_id(api: &Api, given: &GivenId) -> Result<Uuid> {
+    if let Some(id) = given.full() {
+        return Ok(id);
     }
+    let found = api.get(&format!("/api/ids/{given}")).await?;
+    let items = found["items"].as_array().into_iter().flatten();
+    let sandboxes = items.filter(|it| it["kind"] == "sandbox");
+    let ids: Vec<Uuid> = sandboxes
+        .filter_map(|it| it["id"].as_str()?.parse().ok())
+        .collect();
+    given.only(&ids, "sandbox")
+}
+
+/// The API of `DEVART_API_URL` with `DEVART_TOKEN`, or else this clone's, as a supervisor.
+async fn api() -> Result<Api> {
+    if let (Ok(url), Ok(token)) = (var("DEVART_API_URL"), var("DEVART_TOKEN")) {
+        return Api::new(url.trim_end_matches('/'), &token);
+    }
+    ensure!(
+        Target::find().is_ok_and(|it| it.is_of_clone()),
+        "this command uses the API: set DEVART_API_URL and DEVART_TOKEN, or run it without \
+         DATABASE_URL in a clone where `devart up` has run"
+    );
+    let layout = Layout::find()?;
+    let token = token::make(&layout, Role::Supervisor, 2).await?;
+    Api::new(Installation::open(&layout)?.get("API_URL")?, &token)
 }
 
 #[cfg(test)]

@@ -10,8 +10,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
-use super::workflow::variables;
-use crate::names;
+use crate::{names, variables};
 
 /// What can be done with schedules.
 #[derive(Debug, Subcommand)]
@@ -76,9 +75,13 @@ pub struct Next {
     n: i32,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Schedule) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(
+        command,
+        Schedule::List | Schedule::Next(_) | Schedule::Starts(_)
+    );
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Schedule::Add(it) => add(db, &it).await?,
@@ -105,13 +108,21 @@ async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
         Overlap::Allow => "allow",
         Overlap::CancelPrevious => "cancel_previous",
     };
+    let definition: Option<serde_json::Value> = sqlx::query_scalar(
+        "select definition from devart.workflows where name = $1
+         order by is_active desc, version desc limit 1",
+    )
+    .bind(&it.workflow)
+    .fetch_optional(&mut *db)
+    .await?;
+    let schema = &definition.unwrap_or_default()["variables_schema"];
     let next_at: Option<OffsetDateTime> =
         sqlx::query_scalar("select next_at from devart.create_schedule($1, $2, $3, $4, $5, $6)")
             .bind(&it.name)
             .bind(&it.workflow)
             .bind(&it.cron)
             .bind(&it.time_zone)
-            .bind(Json(variables(&it.variables)?))
+            .bind(Json(variables::parse(&it.variables, schema)?))
             .bind(overlap)
             .fetch_one(db)
             .await

@@ -87,9 +87,10 @@ impl Scope {
     }
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: ServiceAccount) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(command, ServiceAccount::List);
+    let mut connection = super::connect_for(is_read_only).await?;
     match command {
         ServiceAccount::Add(it) => add(&mut connection, &it).await?,
         ServiceAccount::List => list(&mut connection).await?,

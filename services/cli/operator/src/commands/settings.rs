@@ -43,10 +43,11 @@ struct Setting {
     schema: Json<Value>,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`. Without a
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's. Without a
 /// command: shows all.
 pub async fn run(command: Option<Settings>) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(command, None | Some(Settings::Get(_)));
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         None => list(db).await?,

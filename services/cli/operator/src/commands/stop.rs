@@ -6,6 +6,7 @@ use devart_common::database;
 use sqlx::Connection;
 use uuid::Uuid;
 
+use crate::ids::GivenId;
 use crate::names;
 
 /// What can be paused by itself.
@@ -33,7 +34,9 @@ pub struct Stop {
 #[derive(Debug, Args)]
 pub struct Pause {
     kind: Kind,
-    id: Uuid,
+    /// Its id, the last 8 characters of that, or the name of an agent or service
+    #[arg(value_parser = GivenId::or_name)]
+    id: GivenId,
     /// Told to people and agents
     #[arg(long, value_parser = reason)]
     reason: Option<String>,
@@ -44,7 +47,9 @@ pub struct Pause {
 pub struct Resume {
     #[arg(requires = "id")]
     kind: Option<Kind>,
-    id: Option<Uuid>,
+    /// Its id, the last 8 characters of that, or the name of an agent or service
+    #[arg(value_parser = GivenId::or_name)]
+    id: Option<GivenId>,
 }
 
 /// As the database takes it: one line of a terminal, at most 1000 characters.
@@ -65,7 +70,7 @@ impl Kind {
 
 /// Stops everything.
 pub async fn stop(it: &Stop) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let mut connection = super::connect_to_change().await?;
     sqlx::query("select devart.emergency_stop($1)")
         .bind(&it.reason)
         .execute(&mut connection)
@@ -79,8 +84,9 @@ pub async fn stop(it: &Stop) -> Result<()> {
 
 /// Pauses an agent, a service, a run or a task.
 pub async fn pause(it: &Pause) -> Result<()> {
-    let (kind, id) = (it.kind.as_str(), it.id);
-    let mut connection = super::connect().await?;
+    let kind = it.kind.as_str();
+    let mut connection = super::connect_to_change().await?;
+    let id = it.id.resolve(&mut connection, &[kind]).await?;
     sqlx::query("select devart.pause($1, $2, $3)")
         .bind(kind)
         .bind(id)
@@ -95,11 +101,11 @@ pub async fn pause(it: &Pause) -> Result<()> {
 
 /// Lets it go on.
 pub async fn resume(it: &Resume) -> Result<()> {
-    let mut connection = super::connect().await?;
-    let query = match it.kind {
-        Some(kind) => sqlx::query_scalar("select devart.resume($1, $2)")
+    let mut connection = super::connect_to_change().await?;
+    let query = match it.kind.zip(it.id.as_ref()) {
+        Some((kind, id)) => sqlx::query_scalar("select devart.resume($1, $2)")
             .bind(kind.as_str())
-            .bind(it.id),
+            .bind(id.resolve(&mut connection, &[kind.as_str()]).await?),
         None => sqlx::query_scalar("select devart.resume_work()"),
     };
     let was_stopped: bool = query
@@ -182,7 +188,8 @@ mod tests {
             assert!(!is_accepted(&["resume", kind]));
         }
         assert!(!is_accepted(&["pause", "all", ID]));
-        assert!(!is_accepted(&["pause", "task", "1"]));
+        assert!(is_accepted(&["pause", "service", "gpt-4o"]));
+        assert!(!is_accepted(&["pause", "task", ""]));
         assert!(is_accepted(&["resume"]));
     }
 }

@@ -24,7 +24,7 @@ pub enum Telegram {
 
 /// Does it.
 pub async fn run(command: &Telegram) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let mut connection = super::connect_to_change().await?;
     match command {
         Telegram::Link { email } => link(&mut connection, email).await?,
         Telegram::Unlink { email } => unlink(&mut connection, email).await?,

@@ -15,6 +15,7 @@ use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 
 use crate::people::{self, Role};
+use crate::target::Target;
 use crate::{given_keys, names};
 
 /// What can be done with accounts.
@@ -84,9 +85,10 @@ impl Permission {
     }
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: User) -> Result<()> {
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(command, User::List);
+    let mut connection = super::connect_for(is_read_only).await?;
     match command {
         User::Add {
             email,
@@ -173,6 +175,8 @@ pub(super) fn setting(name: &str) -> Option<String> {
     let chosen = layout.as_ref().and_then(|it| it.settings(|_| true).ok());
     let chosen = chosen.and_then(|mut it| it.remove(name));
     let recorded = || {
+        // The clone's addresses are not those of another database's installation.
+        Target::find().ok().filter(Target::is_of_clone)?;
         let installation = Installation::open(layout.as_ref()?).ok()?;
         installation.get(name).ok().map(str::to_owned)
     };

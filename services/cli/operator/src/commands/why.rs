@@ -8,14 +8,22 @@ use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
+use crate::ids::GivenId;
+
 const STUCK: &str = "
     select task_id, title::text, status::text, problem from devart.stuck order by since limit 100";
+
+const ERRORS: &str = "
+    select attempt, devart_private.error_summary(detail ->> 'error'), detail ->> 'error'
+    from devart.task_events
+    where task_id = $1 and from_status = 'IN_PROGRESS' and detail ->> 'error' is not null
+    order by id";
 
 /// Which task.
 #[derive(Debug, Args)]
 pub struct Why {
-    /// Its id; left out: all that are stuck
-    task: Option<Uuid>,
+    /// Its id, or the last 8 characters of that; left out: all that are stuck
+    task: Option<GivenId>,
 }
 
 /// What `devart.why` answers.
@@ -45,8 +53,12 @@ struct Mover {
 /// When there is no such task, or the database does not answer.
 pub async fn run(it: &Why) -> Result<()> {
     let mut connection = super::connect().await?;
-    match it.task {
-        Some(task_id) => tell(&mut connection, task_id).await?,
+    match &it.task {
+        Some(task) => {
+            let task_id = task.resolve(&mut connection, &["task"]).await?;
+            tell(&mut connection, task_id).await?;
+            show_errors(&mut connection, task_id).await?;
+        }
         None => list_stuck(&mut connection).await?,
     }
     connection.close().await.context("closing the connection")
@@ -61,6 +73,23 @@ async fn tell(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
         .with_context(|| format!("asking about the task {task_id}"))?;
     for line in answer.lines() {
         say!("{line}");
+    }
+    Ok(())
+}
+
+/// For each failed attempt: the exception, then the traceback with its own line breaks.
+async fn show_errors(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
+    let errors: Vec<(i32, String, String)> = sqlx::query_as(ERRORS)
+        .bind(task_id)
+        .fetch_all(connection)
+        .await
+        .context("reading the errors of the task's attempts")?;
+    for (attempt, summary, error) in errors {
+        say!("\nAttempt {attempt}: {}", output::one_line(&summary));
+        let details = error.trim().strip_prefix(&summary).unwrap_or(&error);
+        for line in details.lines().skip_while(|it| it.trim().is_empty()) {
+            say!("    {}", line.replace('\t', "    "));
+        }
     }
     Ok(())
 }

@@ -7,13 +7,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use clap::{Args, Subcommand};
-use devart_common::{database, output};
+use devart_common::{database, output, text_file};
+use devart_core::marketplace::AGENT_SCHEMA;
+use devart_core::template;
 use devart_core::workflow::JSON_SCHEMA;
 use serde_json::{Map, Value};
 use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
+use crate::ids::GivenId;
+use crate::variables;
 use crate::yaml::{self, Document};
 
 /// What can be done with workflows.
@@ -72,7 +76,7 @@ pub struct Shown {
 pub struct Run {
     #[command(flatten)]
     workflow: Named,
-    /// A variable as NAME=VALUE; a value that is JSON counts as such. May be given several times
+    /// A variable as NAME=VALUE; JSON, unless variables_schema wants a string. May be given several times
     #[arg(long = "var", value_name = "NAME=VALUE")]
     variables: Vec<String>,
     /// Show how it goes on until it has ended
@@ -83,7 +87,7 @@ pub struct Run {
 /// A run by its id.
 #[derive(Debug, Args)]
 pub struct OfRun {
-    id: Uuid,
+    id: GivenId,
     /// Show how it goes on until it has ended
     #[arg(long)]
     follow: bool,
@@ -92,7 +96,7 @@ pub struct OfRun {
 /// A new run with the results of an earlier one.
 #[derive(Debug, Args)]
 pub struct Fork {
-    id: Uuid,
+    id: GivenId,
     /// The key of the template to begin with
     #[arg(long, value_name = "KEY")]
     from: String,
@@ -107,13 +111,17 @@ pub struct Fork {
     follow: bool,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Workflow) -> Result<()> {
     if let Workflow::Schema = command {
         output::print(JSON_SCHEMA);
         return Ok(());
     }
-    let mut connection = super::connect().await?;
+    let is_read_only = matches!(
+        command,
+        Workflow::Diff(_) | Workflow::List | Workflow::Show(_) | Workflow::Status(_)
+    );
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Workflow::Apply(it) => apply(db, &it.file).await?,
@@ -121,7 +129,10 @@ pub async fn run(command: Workflow) -> Result<()> {
         Workflow::List => list(db).await?,
         Workflow::Show(it) => show(db, &it).await?,
         Workflow::Run(it) => start(db, &it).await?,
-        Workflow::Status(it) => follow::show(db, it.id, it.follow).await?,
+        Workflow::Status(it) => {
+            let run_id = it.id.resolve(db, &["run"]).await?;
+            follow::show(db, run_id, it.follow).await?;
+        }
         Workflow::Cancel(it) => change(db, "cancel_run", &it).await?,
         Workflow::Retry(it) => change(db, "retry_run", &it).await?,
         Workflow::Fork(it) => fork(db, &it).await?,
@@ -133,8 +144,45 @@ pub async fn run(command: Workflow) -> Result<()> {
 /// Reads a file in YAML or JSON.
 pub(super) fn open(file: &Path) -> Result<Document> {
     let name = file.display();
-    let text = std::fs::read_to_string(file).with_context(|| format!("reading {name}"))?;
-    yaml::read(&text).map_err(|error| anyhow!("{name}, {error}"))
+    let document = yaml::read(&text_file::read(file)?);
+    let mut document = document.map_err(|error| anyhow!("{name}, {error}"))?;
+    ensure!(!document.value.is_null(), "{name} is empty");
+    let schemas = [
+        serde_json::from_str::<Value>(JSON_SCHEMA)?,
+        serde_json::from_str(AGENT_SCHEMA)?,
+    ];
+    document
+        .drop_anchor_holders(|key| schemas.iter().any(|it| it["properties"].get(key).is_some()));
+    Ok(document)
+}
+
+/// Jinja statements stay literal text, because stored workflows may rely on that.
+fn warn_of_statements(file: &Path, document: &Document) {
+    let templates = document.value["templates"].as_array().into_iter().flatten();
+    for (number, task_template) in templates.enumerate() {
+        for field in ["title_template", "description_template", "payload_template"] {
+            let Some(statement) = first_statement(&task_template[field]) else {
+                continue;
+            };
+            let line = document.line_of(&format!("templates.{number}.{field}"));
+            warn!(
+                "warning: {}, line {}: {} in {field} is not evaluated and stays literal text. Use \
+                 an expression, such as {{{{ 'a' if condition else 'b' }}}}",
+                file.display(),
+                line.unwrap_or(1),
+                output::one_line(statement),
+            );
+        }
+    }
+}
+
+fn first_statement(value: &Value) -> Option<&str> {
+    match value {
+        Value::String(text) => template::statement(text),
+        Value::Array(items) => items.iter().find_map(first_statement),
+        Value::Object(members) => members.values().find_map(first_statement),
+        _ => None,
+    }
 }
 
 /// Where in the file the mistake is that the database has found.
@@ -155,6 +203,7 @@ pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> E
 
 async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
     let document = open(file)?;
+    warn_of_statements(file, &document);
     let before = newest(db, &document.value).await?;
     let (name, version, is_active): (String, i32, bool) =
         sqlx::query_as("select name, version, is_active from devart.create_workflow($1)")
@@ -188,6 +237,7 @@ async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32
 /// A file with whose workflow nothing is wrong.
 async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
     let document = open(file)?;
+    warn_of_statements(file, &document);
     sqlx::query("select devart_private.check_workflow($1)")
         .bind(Json(&document.value))
         .execute(db)
@@ -287,8 +337,11 @@ async fn find(db: &mut PgConnection, it: &Named) -> Result<(Uuid, Value)> {
 
 async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
     let file = Path::new(&it.workflow);
-    let ending = file.extension().and_then(OsStr::to_str);
-    let definition = match (ending, it.version) {
+    let ending = file
+        .extension()
+        .and_then(OsStr::to_str)
+        .map(str::to_ascii_lowercase);
+    let definition = match (ending.as_deref(), it.version) {
         (Some("yaml" | "yml" | "json"), None) => open_checked(db, file).await?.value,
         (_, version) => {
             let name = it.workflow.clone();
@@ -299,25 +352,14 @@ async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
     Ok(())
 }
 
-/// `NAME=VALUE` as members of an object.
-pub(super) fn variables(given: &[String]) -> Result<Value> {
-    let mut members = Map::new();
-    for text in given {
-        let (name, value) = text
-            .split_once('=')
-            .with_context(|| format!("a variable is given as NAME=VALUE: {text}"))?;
-        ensure!(!members.contains_key(name), "{name} is given twice");
-        let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
-        members.insert(name.to_owned(), value);
-    }
-    Ok(Value::Object(members))
-}
-
 async fn start(db: &mut PgConnection, it: &Run) -> Result<()> {
-    let (workflow_id, _) = find(db, &it.workflow).await?;
+    let (workflow_id, definition) = find(db, &it.workflow).await?;
     let run_id: Uuid = sqlx::query_scalar("select devart.trigger_workflow($1, $2)")
         .bind(workflow_id)
-        .bind(Json(variables(&it.variables)?))
+        .bind(Json(variables::parse(
+            &it.variables,
+            &definition["variables_schema"],
+        )?))
         .fetch_one(&mut *db)
         .await
         .map_err(refusal)?;
@@ -348,23 +390,36 @@ async fn change(db: &mut PgConnection, function: &str, it: &OfRun) -> Result<()>
         "retry_run" => "select status::text from devart.retry_run($1)",
         other => bail!("no such function: {other}"),
     };
+    let run_id = it.id.resolve(db, &["run"]).await?;
     let status: String = sqlx::query_scalar(sql)
-        .bind(it.id)
+        .bind(run_id)
         .fetch_one(&mut *db)
         .await
         .map_err(refusal)?;
-    say!("run {} is {status}", it.id);
+    say!("run {run_id} is {status}");
     if it.follow {
-        follow::show(db, it.id, true).await?;
+        follow::show(db, run_id, true).await?;
     }
     Ok(())
 }
 
 async fn fork(db: &mut PgConnection, it: &Fork) -> Result<()> {
+    let original = it.id.resolve(db, &["run"]).await?;
+    let definition: Option<Value> = sqlx::query_scalar(
+        "select w.definition from devart.workflow_runs r
+         join devart.workflows w on w.id = r.workflow_id where r.id = $1",
+    )
+    .bind(original)
+    .fetch_optional(&mut *db)
+    .await?;
+    let definition = definition.unwrap_or_default();
     let run_id: Uuid = sqlx::query_scalar("select devart.fork_run($1, $2, $3, without => $4)")
-        .bind(it.id)
+        .bind(original)
         .bind(&it.from)
-        .bind(Json(variables(&it.variables)?))
+        .bind(Json(variables::parse(
+            &it.variables,
+            &definition["variables_schema"],
+        )?))
         .bind(&it.without)
         .fetch_one(&mut *db)
         .await
@@ -376,14 +431,6 @@ async fn fork(db: &mut PgConnection, it: &Fork) -> Result<()> {
 mod tests {
     use super::*;
     use serde_json::json;
-
-    #[test]
-    fn variables_are_json_where_they_can_be() {
-        let given = ["n=7", "name=x=y", "files=[\"a\"]"].map(str::to_owned);
-        let expected = json!({"n": 7, "name": "x=y", "files": ["a"]});
-        assert_eq!(variables(&given).expect("valid"), expected);
-        assert!(variables(&["n".to_owned()]).is_err());
-    }
 
     #[test]
     fn a_difference_is_told_by_its_place() {

@@ -1,0 +1,187 @@
+//! `devart restore`: a backup becomes a working database, also on a new server.
+//!
+//! The backup is restored and migrated under a temporary name, and then renamed. Until then nothing
+//! changes for the services, and a failure leaves the existing database as it is.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use devart_common::{database, random};
+use devart_core::libpq_url;
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
+
+use super::backup::{DUMP_FILE, ROLES_FILE};
+use crate::postgres_tools::Tool;
+use crate::target::Target;
+
+/// What is restored, and where.
+#[derive(Debug, Args)]
+pub struct Restore {
+    /// A folder that `devart backup` wrote
+    folder: PathBuf,
+    /// Replace a database that has tables; it is disconnected and kept under another name
+    #[arg(long)]
+    replace: bool,
+    /// A superuser's connection string; by default DATABASE_URL, or this clone's database
+    #[arg(long)]
+    database_url: Option<String>,
+}
+
+/// Creates the missing roles, restores the database and migrates it.
+pub async fn run(it: Restore) -> Result<()> {
+    let folder = it.folder.display();
+    let is_backup = [ROLES_FILE, DUMP_FILE]
+        .iter()
+        .all(|file| it.folder.join(file).is_file());
+    ensure!(
+        is_backup,
+        "{folder} is not a complete backup: expected a folder with {ROLES_FILE} and {DUMP_FILE}, \
+         as `devart backup` writes it"
+    );
+    let target = Target::given_or_found(it.database_url)?;
+    target.announce()?;
+    let options = database::options(&target.url)?;
+    let name = options.get_database().unwrap_or(options.get_username());
+    let other = if name == "postgres" {
+        "template1"
+    } else {
+        "postgres"
+    };
+    let server = database::connect(&with_database(&target.url, other)?).await;
+    let mut server = server.context("could not connect to the database server")?;
+    let exists = exists(&mut server, name).await?;
+    let has_tables = exists && has_tables(&target).await?;
+    ensure!(
+        !has_tables || it.replace,
+        "the database {name} is not empty; add --replace to put the backup in its place and keep \
+         it under another name, or name a new database in DATABASE_URL"
+    );
+
+    let suffix = random::word(8).to_lowercase();
+    let (staged, kept) = (
+        format!("devart_restoring_{suffix}"),
+        format!("devart_replaced_{suffix}"),
+    );
+    let create = format!("create database {staged} template template0 encoding 'UTF8'");
+    execute(&mut server, create)
+        .await
+        .context("creating a database")?;
+    let restored = async {
+        fill(&with_database(&target.url, &staged)?, &it.folder).await?;
+        rename(&mut server, &staged, name, exists.then_some(&kept)).await
+    };
+    if let Err(error) = restored.await {
+        let _ = execute(&mut server, format!("drop database {staged} with (force)")).await;
+        return Err(error.context(format!("{name} is unchanged")));
+    }
+    say!("Restored {folder} into the database {name}.");
+    if exists {
+        say!("The previous database is kept. To delete it: DROP DATABASE {kept};");
+    }
+    if target.is_of_clone() {
+        say!("Restart the services: devart down && devart up");
+    }
+    server.close().await.context("closing the connection")
+}
+
+async fn fill(url: &str, folder: &Path) -> Result<()> {
+    let roles = std::fs::read_to_string(folder.join(ROLES_FILE));
+    let roles = roles.with_context(|| format!("reading {ROLES_FILE}"))?;
+    let mut db = database::connect(url).await?;
+    execute(&mut db, roles)
+        .await
+        .context("creating the roles and the extension pg_devart")?;
+    let pg_restore = Tool::for_server("pg_restore", &mut db).await?;
+    let dump = std::path::absolute(folder.join(DUMP_FILE))?;
+    restore_dump(&pg_restore, url, &dump)?;
+    devart_migrate::migrate(url).await?;
+    // A dump has no statistics, and plans made without them read whole tables.
+    execute(&mut db, "analyze".to_owned())
+        .await
+        .context("analyzing")?;
+    db.close().await.context("closing the connection")
+}
+
+/// Restores everything but the schema `devart`, which came with the extension.
+fn restore_dump(pg_restore: &Tool, url: &str, dump: &Path) -> Result<()> {
+    let contents = pg_restore.run(url, &["--list".as_ref(), dump.as_ref()])?;
+    let entries = contents.split_inclusive('\n');
+    let entries: String = entries
+        .filter(|it| !it.contains(" SCHEMA - devart "))
+        .collect();
+    let list = std::env::temp_dir().join(format!("devart-restore-{}", random::word(16)));
+    std::fs::write(&list, entries).with_context(|| format!("writing {}", list.display()))?;
+    let arguments = [
+        "--exit-on-error".as_ref(),
+        "--use-list".as_ref(),
+        list.as_ref(),
+        dump.as_ref(),
+    ];
+    let restored = pg_restore.run(url, &arguments);
+    let _ = std::fs::remove_file(&list);
+    restored.map(drop)
+}
+
+/// Gives the restored database its name. `kept` is the new name of the database that has it now.
+async fn rename(
+    server: &mut PgConnection,
+    staged: &str,
+    name: &str,
+    kept: Option<&str>,
+) -> Result<()> {
+    let quoted = format!("\"{}\"", name.replace('"', "\"\""));
+    let mut renames = format!("alter database {staged} rename to {quoted};");
+    let Some(kept) = kept else {
+        return Ok(execute(server, renames).await?);
+    };
+    renames.insert_str(0, &format!("alter database {quoted} rename to {kept};"));
+    let allow = |name: &str, is_allowed: bool| {
+        format!("alter database {name} allow_connections {is_allowed};")
+    };
+    execute(server, allow(&quoted, false)).await?;
+    let renamed = async {
+        sqlx::query(
+            "select pg_terminate_backend(pid, 5000) from pg_stat_activity where datname = $1",
+        )
+        .bind(name)
+        .execute(&mut *server)
+        .await?;
+        // One transaction.
+        execute(server, renames + &allow(kept, true)).await
+    };
+    let renamed = renamed.await;
+    if renamed.is_err() {
+        execute(server, allow(&quoted, true)).await?;
+    }
+    renamed.context("renaming the databases")
+}
+
+async fn exists(server: &mut PgConnection, name: &str) -> sqlx::Result<bool> {
+    let sql = "select exists (select from pg_database where datname = $1)";
+    sqlx::query_scalar(sql).bind(name).fetch_one(server).await
+}
+
+async fn has_tables(target: &Target) -> Result<bool> {
+    let mut db = target.connect().await?;
+    let sql = "select exists (select from pg_stat_user_tables)";
+    let has_tables = sqlx::query_scalar(sql).fetch_one(&mut db).await?;
+    db.close().await.context("closing the connection")?;
+    Ok(has_tables)
+}
+
+/// The same server and login with another database, whose name needs no escaping.
+fn with_database(url: &str, name: &str) -> Result<String> {
+    let url = libpq_url::rewrite(url)?;
+    let separator = if url.contains('?') { '&' } else { '?' };
+    Ok(libpq_url::rewrite(&format!(
+        "{url}{separator}dbname={name}"
+    ))?)
+}
+
+async fn execute(db: &mut PgConnection, script: String) -> sqlx::Result<()> {
+    sqlx::raw_sql(AssertSqlSafe(script))
+        .execute(db)
+        .await
+        .map(drop)
+}

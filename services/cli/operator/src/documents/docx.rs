@@ -1,0 +1,198 @@
+//! The text of a Word document, with its headings, lists and tables as Markdown.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use devart_common::text_file;
+use roxmltree::{Document, Node};
+use zip::ZipArchive;
+
+use super::{MAX_TEXT_BYTES, table};
+
+const NOT_WORD: &str = "it is not a Word document, or is protected by a password";
+
+/// The names of styles by their ids. Word translates the ids but not the names.
+type Styles = BTreeMap<String, String>;
+
+/// The text of a file, with tracked changes applied.
+pub fn read(path: &Path) -> Result<String> {
+    let mut archive = ZipArchive::new(File::open(path).context("reading it")?).context(NOT_WORD)?;
+    let body = member(&mut archive, "word/document.xml")?;
+    let body = body
+        .or(member(&mut archive, "word/document2.xml")?)
+        .context(NOT_WORD)?;
+    let styles = member(&mut archive, "word/styles.xml")?;
+    let styles = styles
+        .map(|it| style_names(&it))
+        .transpose()?
+        .unwrap_or_default();
+    let mut text = markdown(&body, &styles)?;
+    for notes in ["word/footnotes.xml", "word/endnotes.xml"] {
+        if let Some(notes) = member(&mut archive, notes)? {
+            text += &markdown(&notes, &styles)?;
+        }
+    }
+    Ok(text.trim().to_owned())
+}
+
+fn member(archive: &mut ZipArchive<File>, name: &str) -> Result<Option<String>> {
+    let Ok(member) = archive.by_name(name) else {
+        return Ok(None);
+    };
+    let mut bytes = Vec::new();
+    let read = member.take(MAX_TEXT_BYTES + 1).read_to_end(&mut bytes);
+    let size = read.context("the Word document is damaged")?;
+    ensure!(
+        size as u64 <= MAX_TEXT_BYTES,
+        "its text is larger than 64 MiB; split it"
+    );
+    text_file::decode(&bytes, None).map(Some)
+}
+
+fn parse(xml: &str) -> Result<Document<'_>> {
+    Document::parse(xml).context("the Word document is damaged")
+}
+
+fn style_names(xml: &str) -> Result<Styles> {
+    let document = parse(xml)?;
+    let styles = document.descendants().filter(|it| is(*it, "style"));
+    let names = styles.filter_map(|style| {
+        let name = attribute(child(style, "name")?, "val")?;
+        Some((attribute(style, "styleId")?.to_owned(), name.to_lowercase()))
+    });
+    Ok(names.collect())
+}
+
+fn markdown(xml: &str, styles: &Styles) -> Result<String> {
+    let document = parse(xml)?;
+    let is_block = |node: Node| is(node, "p") || is(node, "tbl");
+    let blocks = document.descendants().filter(|it| is_block(*it));
+    let blocks = blocks.filter(|it| !it.ancestors().skip(1).any(is_block));
+    let blocks = blocks.map(|block| match is(block, "tbl") {
+        true => table::markdown(&rows(block)),
+        false => paragraph(block, styles),
+    });
+    let blocks = blocks.filter(|it| !it.trim().is_empty());
+    Ok(blocks.map(|it| format!("{}\n\n", it.trim_end())).collect())
+}
+
+fn paragraph(node: Node, styles: &Styles) -> String {
+    let property = |name| child(child(node, "pPr")?, name);
+    let id = property("pStyle")
+        .and_then(|it| attribute(it, "val"))
+        .unwrap_or_default();
+    let style = styles.get(id).cloned().unwrap_or_else(|| id.to_lowercase());
+    let level = match style.strip_prefix("heading") {
+        Some(level) => level.trim().parse::<usize>().ok(),
+        None => (style == "title").then_some(1),
+    };
+    let text = text(node);
+    match level {
+        _ if text.trim().is_empty() => String::new(),
+        Some(level) => format!(
+            "{} {}",
+            "#".repeat(level.clamp(1, 6)),
+            super::one_line(&text)
+        ),
+        None if property("numPr").is_some() || style.starts_with("list") => {
+            format!("- {}", text.trim())
+        }
+        None => text.trim().to_owned(),
+    }
+}
+
+fn rows(table: Node) -> Vec<Vec<String>> {
+    let cells = |row| {
+        parts(row, "tc").flat_map(|cell| {
+            let span = child(cell, "tcPr").and_then(|it| attribute(child(it, "gridSpan")?, "val"));
+            let mut cells = vec![text(cell)];
+            cells.resize(
+                span.and_then(|it| it.parse().ok())
+                    .unwrap_or(1)
+                    .clamp(1, 63),
+                String::new(),
+            );
+            cells
+        })
+    };
+    parts(table, "tr").map(|row| cells(row).collect()).collect()
+}
+
+/// The rows of a table or the cells of a row, without those of tables inside it.
+fn parts<'a, 'x>(whole: Node<'a, 'x>, name: &'static str) -> impl Iterator<Item = Node<'a, 'x>> {
+    let owner = move |part: Node<'a, 'x>| {
+        part.ancestors()
+            .find(|it| it.tag_name() == whole.tag_name())
+    };
+    whole
+        .descendants()
+        .filter(move |it| is(*it, name) && owner(*it) == Some(whole))
+}
+
+fn text(node: Node) -> String {
+    // A text box is stored twice, and moved text also at its old place.
+    let is_copy = |it: Node| is(it, "Fallback") || is(it, "moveFrom") || is(it, "pPr");
+    let nodes = node.descendants().filter(|it| !it.ancestors().any(is_copy));
+    let texts = nodes.map(|it| match it.tag_name().name() {
+        "t" => it.text().unwrap_or_default(),
+        "tab" => " ",
+        "noBreakHyphen" => "-",
+        "br" | "cr" | "p" => "\n",
+        _ => "",
+    });
+    texts.collect()
+}
+
+fn is(node: Node, name: &str) -> bool {
+    node.tag_name().name() == name
+}
+
+fn child<'a, 'x>(node: Node<'a, 'x>, name: &str) -> Option<Node<'a, 'x>> {
+    node.children().find(|it| is(*it, name))
+}
+
+fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
+    node.attributes()
+        .find(|it| it.name() == name)
+        .map(|it| it.value())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use zip::write::{SimpleFileOptions, ZipWriter};
+
+    use super::*;
+
+    const STYLES: &str = r#"<w:styles xmlns:w="w">
+        <w:style w:styleId="berschrift1"><w:name w:val="heading 1"/></w:style></w:styles>"#;
+    const BODY: &str = r#"<w:document xmlns:w="w"><w:body>
+        <w:p><w:pPr><w:pStyle w:val="berschrift1"/></w:pPr><w:r><w:t>Gebühren</w:t></w:r></w:p>
+        <w:p><w:r><w:t>Re</w:t></w:r><w:del><w:r><w:delText>no</w:delText></w:r></w:del>
+            <w:ins><w:r><w:t>funds &amp; fees</w:t></w:r></w:ins></w:p>
+        <w:p><w:pPr><w:numPr/></w:pPr><w:r><w:t>item</w:t></w:r></w:p>
+        <w:tbl><w:tr><w:tc><w:p><w:r><w:t>a</w:t></w:r></w:p></w:tc>
+            <w:tc><w:p><w:r><w:t>b</w:t></w:r></w:p></w:tc></w:tr></w:tbl>
+        </w:body></w:document>"#;
+
+    #[test]
+    fn a_word_document_keeps_its_headings_lists_and_tables() -> Result<()> {
+        let name = format!("devart-{}.docx", devart_common::random::word(8));
+        let path = std::env::temp_dir().join(name);
+        let mut archive = ZipWriter::new(File::create(&path)?);
+        for (name, xml) in [("word/document.xml", BODY), ("word/styles.xml", STYLES)] {
+            archive.start_file(name, SimpleFileOptions::default())?;
+            archive.write_all(xml.as_bytes())?;
+        }
+        archive.finish()?;
+        let read = read(&path);
+        std::fs::remove_file(&path)?;
+        let expected = "# Gebühren\n\nRefunds & fees\n\n- item\n\n| a | b |\n| --- | --- |";
+        assert_eq!(read?, expected);
+        Ok(())
+    }
+}

@@ -1,0 +1,264 @@
+//! The text of an HTML page, with its headings, lists, tables and code as Markdown.
+
+use html5ever::tendril::TendrilSink;
+use html5ever::{ParseOpts, parse_document};
+use markup5ever_rcdom::{Handle, NodeData, RcDom};
+
+use super::table;
+
+/// These elements contain no text of the page.
+const SILENT: &[&str] = &[
+    "head", "title", "script", "style", "template", "noscript", "nav", "svg", "iframe",
+];
+
+/// These elements are paragraphs of their own.
+const BLOCKS: &[&str] = &[
+    "p",
+    "div",
+    "section",
+    "article",
+    "ul",
+    "ol",
+    "dl",
+    "dt",
+    "dd",
+    "blockquote",
+    "main",
+    "header",
+    "footer",
+    "aside",
+    "figure",
+    "figcaption",
+    "caption",
+    "details",
+    "summary",
+    "address",
+    "hr",
+    "form",
+    "fieldset",
+    "center",
+    "tr",
+    "td",
+    "th",
+    "option",
+];
+
+/// Below this depth only the text is kept, so that no page exhausts the stack.
+const MAX_DEPTH: usize = 200;
+const MAX_COLUMNS: usize = 100;
+
+/// The `charset` near the start of a page.
+pub fn declared_encoding(bytes: &[u8]) -> Option<String> {
+    let start = String::from_utf8_lossy(&bytes[..bytes.len().min(2048)]).to_ascii_lowercase();
+    let label = start
+        .split_once("charset=")?
+        .1
+        .trim_start_matches(['"', '\'', ' ']);
+    let is_end = |it: char| !it.is_ascii_alphanumeric() && !"-_".contains(it);
+    label.split(is_end).next().map(str::to_owned)
+}
+
+/// The title and the text of a page.
+pub fn read(html: &str) -> (Option<String>, String) {
+    let dom = parse_document(RcDom::default(), ParseOpts::default()).one(html);
+    let heads = descendants(&dom.document).filter(|it| name(it) == "head");
+    let title = heads
+        .flat_map(|it| children(&it))
+        .find(|it| name(it) == "title");
+    let text = content(&dom.document, 0);
+    (title.map(|it| raw_text(&it)), text.trim().to_owned())
+}
+
+fn content(node: &Handle, depth: usize) -> String {
+    let mut text = String::new();
+    write_children(node, depth, &mut text);
+    text
+}
+
+fn write_children(node: &Handle, depth: usize, text: &mut String) {
+    for child in node.children.borrow().iter() {
+        write(child, depth + 1, text);
+    }
+}
+
+fn write(node: &Handle, depth: usize, text: &mut String) {
+    if let NodeData::Text { contents } = &node.data {
+        return write_words(&contents.borrow(), text);
+    }
+    match name(node) {
+        name if SILENT.contains(&name) => (),
+        _ if depth > MAX_DEPTH => write_words(&raw_text(node), text),
+        "br" => {
+            text.truncate(text.trim_end_matches(' ').len());
+            text.push('\n');
+        }
+        name @ ("h1" | "h2" | "h3" | "h4" | "h5" | "h6") => {
+            let marks = "#".repeat(name[1..].parse().unwrap_or(1));
+            let heading = super::one_line(&content(node, depth));
+            if !heading.is_empty() {
+                write_block(&format!("{marks} {heading}"), text);
+            }
+        }
+        "pre" => write_block(&format!("```\n{}\n```", raw_text(node).trim_end()), text),
+        "li" => {
+            let item = content(node, depth).trim().replace("\n\n", "\n");
+            end_lines(1, text);
+            *text += &format!("- {}\n", item.replace('\n', "\n  "));
+        }
+        "table" if !is_layout(node) => write_table(node, depth, text),
+        name if BLOCKS.contains(&name) => {
+            end_lines(2, text);
+            write_children(node, depth, text);
+            end_lines(2, text);
+        }
+        _ => write_children(node, depth, text),
+    }
+}
+
+/// A table around headings or other tables arranges the page and holds no data.
+fn is_layout(table: &Handle) -> bool {
+    descendants(table)
+        .skip(1)
+        .any(|it| matches!(name(&it), "table" | "h1" | "h2"))
+}
+
+fn write_table(node: &Handle, depth: usize, text: &mut String) {
+    let mut rows = Vec::new();
+    // For each column: the cell that reaches down into the next rows, and into how many.
+    let mut spans: Vec<(String, usize)> = Vec::new();
+    for part in descendants(node) {
+        match name(&part) {
+            "caption" => write(&part, depth + 1, text),
+            "tr" => rows.push(row(&part, depth, &mut spans)),
+            _ => (),
+        }
+    }
+    write_block(table::markdown(&rows).trim_end(), text);
+}
+
+fn row(node: &Handle, depth: usize, spans: &mut Vec<(String, usize)>) -> Vec<String> {
+    let mut cells = children(node)
+        .into_iter()
+        .filter(|it| matches!(name(it), "td" | "th"));
+    let mut row = Vec::new();
+    loop {
+        if let Some((text, rows_left @ 1..)) = spans.get_mut(row.len()) {
+            *rows_left -= 1;
+            row.push(text.clone());
+            continue;
+        }
+        let Some(cell) = cells.next() else { return row };
+        let mut text = content(&cell, depth);
+        for _ in 0..span(&cell, "colspan").min(MAX_COLUMNS) {
+            spans.resize(spans.len().max(row.len() + 1), Default::default());
+            spans[row.len()] = (text.clone(), span(&cell, "rowspan") - 1);
+            row.push(std::mem::take(&mut text));
+        }
+    }
+}
+
+fn span(cell: &Handle, attribute: &str) -> usize {
+    let NodeData::Element { attrs, .. } = &cell.data else {
+        return 1;
+    };
+    let attributes = attrs.borrow();
+    let found = attributes.iter().find(|it| &*it.name.local == attribute);
+    found
+        .and_then(|it| it.value.trim().parse().ok())
+        .unwrap_or(1)
+        .max(1)
+}
+
+fn write_block(block: &str, text: &mut String) {
+    end_lines(2, text);
+    text.push_str(block);
+    end_lines(2, text);
+}
+
+/// Makes the text end with this many line breaks.
+fn end_lines(count: usize, text: &mut String) {
+    let end = text.trim_end().len();
+    let count = count.max(text[end..].matches('\n').count()).min(2);
+    text.truncate(end);
+    text.push_str(&"\n".repeat(count));
+}
+
+/// White space counts as one space, as on the page.
+fn write_words(words: &str, text: &mut String) {
+    for character in words.chars() {
+        if !character.is_whitespace() {
+            text.push(character);
+        } else if !text.ends_with([' ', '\n']) {
+            text.push(' ');
+        }
+    }
+}
+
+fn name(node: &Handle) -> &str {
+    match &node.data {
+        NodeData::Element { name, .. } => &name.local,
+        _ => "",
+    }
+}
+
+fn children(node: &Handle) -> Vec<Handle> {
+    node.children.borrow().clone()
+}
+
+/// The node and everything in it, in document order.
+fn descendants(node: &Handle) -> impl Iterator<Item = Handle> + use<> {
+    let mut open = vec![node.clone()];
+    std::iter::from_fn(move || {
+        let node = open.pop()?;
+        open.extend(children(&node).into_iter().rev());
+        Some(node)
+    })
+}
+
+fn raw_text(node: &Handle) -> String {
+    let texts = descendants(node).map(|node| match &node.data {
+        NodeData::Text { contents } => contents.borrow().to_string(),
+        _ if name(&node) == "br" => "\n".to_owned(),
+        _ => String::new(),
+    });
+    texts.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(html: &str) -> String {
+        read(html).1
+    }
+
+    #[test]
+    fn a_page_becomes_markdown() {
+        let html = "<!doctype html><html><head><title>A &amp; B</title><style>p{}</style></head>
+            <body><h1>Money</h1><p>First   <b>bold</b><br>line.</p><!-- <p>no</p> -->
+            <ul><li>one<ul><li>a</ul><li>two &#60; 3</ul><script>if (a < b) {}</script>
+            <pre>if a:\n    b</pre>end</body>";
+        let expected = "# Money\n\nFirst bold\nline.\n\n- one\n  - a\n- two < 3\n\n\
+                        ```\nif a:\n    b\n```\n\nend";
+        assert_eq!(read(html), (Some("A & B".to_owned()), expected.to_owned()));
+    }
+
+    #[test]
+    fn a_table_keeps_its_columns() {
+        let html = "<table><tr><th>Owner<th>Plan<th>Pays\
+                    <tr><td rowspan=2><p>M&uuml;ller</p><td><td>5 &euro;<tr><td>a|b<td>6\
+                    <tr><td colspan=2>Total<td>11</table>";
+        let expected = "| Owner | Plan | Pays |\n| --- | --- | --- |\n| Müller |  | 5 € |\n\
+                        | Müller | a\\|b | 6 |\n| Total |  | 11 |";
+        assert_eq!(text(html), expected);
+    }
+
+    #[test]
+    fn optional_tags_may_be_left_out() {
+        assert_eq!(text("<html><head><title>T</title><body><p>text"), "text");
+        assert_eq!(text("<head><title>T</title><p a='>'>text"), "text");
+        assert_eq!(text("1 < 2 & 3 &nonsense; <"), "1 < 2 & 3 &nonsense; <");
+        assert_eq!(text(&("<span>".repeat(5_000) + "deep")), "deep");
+        assert_eq!(read("<svg><title>icon</title></svg>text").0, None);
+    }
+}

@@ -1,0 +1,85 @@
+//! Ids on the command line: a full id, the 8 characters that the console displays, or the name of an
+//! agent or a service.
+
+use std::fmt;
+use std::str::FromStr;
+
+use anyhow::{Context, Result, bail};
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+/// An id as the user gave it.
+#[derive(Debug, Clone)]
+pub struct GivenId(String);
+
+impl FromStr for GivenId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let given = Self(text.trim().to_owned());
+        match given.is_short() || Uuid::parse_str(&given.0).is_ok() {
+            true => Ok(given),
+            false => Err("it must be an id, or the last 8 characters of one".to_owned()),
+        }
+    }
+}
+
+impl fmt::Display for GivenId {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl GivenId {
+    /// For clap, where a name is accepted too.
+    pub fn or_name(text: &str) -> Result<Self, String> {
+        crate::names::name(text).map(Self)
+    }
+
+    /// The id, if it was given in full.
+    pub fn full(&self) -> Option<Uuid> {
+        Uuid::parse_str(&self.0).ok()
+    }
+
+    fn is_short(&self) -> bool {
+        self.0.len() == 8 && self.0.bytes().all(|it| it.is_ascii_hexdigit())
+    }
+
+    /// The full id of something of one of these kinds, as `devart.find_by_short_id` names them.
+    pub async fn resolve(&self, db: &mut PgConnection, kinds: &[&str]) -> Result<Uuid> {
+        if let Some(id) = self.full() {
+            return Ok(id);
+        }
+        let mut ids: Vec<Uuid> = sqlx::query_scalar(
+            "select id from devart.agents where 'agent' = any ($2) and name = $1
+             union all
+             select id from devart.service_registry where 'service' = any ($2) and name = $1",
+        )
+        .bind(&self.0)
+        .bind(kinds)
+        .fetch_all(&mut *db)
+        .await
+        .context("looking up the name")?;
+        if ids.is_empty() && self.is_short() {
+            let sql = "select id from devart.find_by_short_id($1) where kind = any ($2)";
+            let query = sqlx::query_scalar(sql).bind(&self.0).bind(kinds);
+            ids = query.fetch_all(db).await.context("looking up the id")?;
+        }
+        self.only(&ids, &kinds.join(" or "))
+    }
+
+    /// The one id that matched.
+    pub fn only(&self, ids: &[Uuid], kind: &str) -> Result<Uuid> {
+        match ids {
+            [id] => Ok(*id),
+            [] => bail!("no {kind} matches {self}"),
+            _ => {
+                let ids: Vec<String> = ids.iter().map(Uuid::to_string).collect();
+                bail!(
+                    "{self} matches more than one {kind}; give the full id: {}",
+                    ids.join(", ")
+                )
+            }
+        }
+    }
+}

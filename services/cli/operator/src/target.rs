@@ -1,0 +1,97 @@
+//! Which database a command works on.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+use devart_common::database;
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use sqlx::PgConnection;
+
+const DATABASE_URL: &str = "DATABASE_URL";
+
+/// A database, and how it was chosen.
+pub struct Target {
+    pub url: String,
+    origin: Origin,
+}
+
+enum Origin {
+    Option,
+    Environment,
+    Clone(PathBuf),
+}
+
+impl Target {
+    /// `--database-url` if it was given, else as [`Target::find`].
+    pub fn given_or_found(url: Option<String>) -> Result<Self> {
+        let origin = Origin::Option;
+        url.map_or_else(Self::find, |url| Ok(Self { url, origin }))
+    }
+
+    /// `DATABASE_URL` if the user set it, else the database of this clone. Where a clone is set up,
+    /// a `DATABASE_URL` from a sourced `.devart/env` does not count: it may be stale.
+    pub fn find() -> Result<Self> {
+        let from_environment = |url| Self {
+            url,
+            origin: Origin::Environment,
+        };
+        let clone = Layout::find().and_then(|layout| Ok((Installation::open(&layout)?, layout)));
+        let (installation, layout) = match (clone, std::env::var(DATABASE_URL)) {
+            (Ok(clone), _) => clone,
+            (Err(_), Ok(url)) if !url.is_empty() => return Ok(from_environment(url)),
+            (Err(error), _) => {
+                return Err(error.context("Not connected. Set DATABASE_URL, or run `devart up`"));
+            }
+        };
+        let recorded = installation.database_url();
+        Ok(match layout.explicit(DATABASE_URL) {
+            Some(url) if recorded.as_ref().ok() != Some(&url.as_str()) => from_environment(url),
+            _ => Self {
+                url: recorded?.to_owned(),
+                origin: Origin::Clone(layout.repo),
+            },
+        })
+    }
+
+    /// Whether this is the database that `devart up` runs in this clone.
+    pub fn is_of_clone(&self) -> bool {
+        matches!(self.origin, Origin::Clone(_))
+    }
+
+    /// The database and its server, without a password.
+    pub fn describe(&self) -> Result<String> {
+        let options = database::options(&self.url)?;
+        let name = options.get_database().unwrap_or(options.get_username());
+        let socket = options.get_socket().map(|it| it.display().to_string());
+        let host = socket.unwrap_or_else(|| options.get_host().to_owned());
+        let origin = match &self.origin {
+            Origin::Option => "--database-url".to_owned(),
+            Origin::Environment => DATABASE_URL.to_owned(),
+            Origin::Clone(folder) => format!("the clone in {}", folder.display()),
+        };
+        Ok(format!(
+            "{name} on {host}:{} (from {origin})",
+            options.get_port()
+        ))
+    }
+
+    /// Says on standard error which database a command is about to change.
+    pub fn announce(&self) -> Result<()> {
+        warn!("Database: {}", self.describe()?);
+        Ok(())
+    }
+
+    /// Connects.
+    pub async fn connect(&self) -> Result<PgConnection> {
+        let advice = match self.is_of_clone() {
+            true => "; `devart status` shows whether it is running",
+            false => "",
+        };
+        let what = format!(
+            "could not connect to the database {}{advice}",
+            self.describe()?
+        );
+        database::connect(&self.url).await.context(what)
+    }
+}

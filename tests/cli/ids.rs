@@ -1,0 +1,142 @@
+//! Short ids and names in the API and on the command line.
+
+use anyhow::Result;
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::support::Database;
+use crate::support::api::Api;
+use crate::support::budget::service;
+use crate::support::cli::devart;
+use crate::support::queue::{create, status};
+
+fn short(id: Uuid) -> String {
+    id.to_string()[28..].to_owned()
+}
+
+#[tokio::test]
+async fn the_api_finds_a_task_by_its_short_id_before_and_after_its_title_is_indexed() -> Result<()>
+{
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let viewer = api.client(db.person("viewer").await?);
+    let agent = api.agent(&db.agent(&[]).await?);
+    let id = create(&db.owner, json!({"title": "one"})).await?;
+    create(&db.owner, json!({"title": "another"})).await?;
+    let lookup = format!("/api/ids/{}", short(id));
+    for _ in 0..2 {
+        for q in [short(id), short(id).to_uppercase(), id.to_string()] {
+            let page = viewer.get(&format!("/api/tasks?q={q}")).await?.expect(200);
+            assert_eq!(
+                (&page["items"][0]["id"], page["items"].get(1)),
+                (&json!(id), None)
+            );
+            let done = viewer.get(&format!("/api/tasks?q={q}&status=DONE")).await?;
+            assert_eq!(done.expect(200)["items"], json!([]));
+        }
+        let found = viewer.get(&lookup).await?.expect(200);
+        assert_eq!(found["items"], json!([{"kind": "task", "id": id}]));
+        let index = "
+            insert into devart_private.task_titles (task_id, title)
+            select id, title from devart.tasks on conflict do nothing;
+            update devart_private.task_title_progress
+            set indexed_to = (select id from devart.tasks order by id desc limit 1) where true";
+        sqlx::raw_sql(index).execute(&db.owner).await?;
+    }
+    agent.get(&lookup).await?.problem(403);
+    viewer.get("/api/ids/xyz").await?.problem(422);
+    Ok(())
+}
+
+#[tokio::test]
+async fn commands_take_short_ids_and_names() -> Result<()> {
+    let db = Database::create().await?;
+    let url = db.url();
+    let task = create(&db.owner, json!({"title": "t", "needs_approval": true})).await?;
+    let approval = sqlx::query_scalar("select id from devart.approvals").fetch_one(&db.owner);
+    let approval = short(approval.await?);
+    devart(&url, &["approve", &short(task)])?.refused("no approval matches");
+    assert!(
+        devart(&url, &["inbox", &approval])?
+            .ok()
+            .stdout
+            .contains(&approval)
+    );
+    devart(&url, &["approve", &approval])?.ok();
+    assert_eq!(status(&db.owner, task).await?, "TODO");
+    assert!(
+        devart(&url, &["why", &short(task)])?
+            .ok()
+            .stdout
+            .starts_with("TODO")
+    );
+    devart(&url, &["costs", &short(task)])?.ok();
+
+    let model = service(&db.owner, "gpt-4o", "10").await?;
+    let paused = devart(&url, &["pause", "service", "gpt-4o"])?.ok();
+    assert!(paused.stdout.contains(&model.to_string()), "{paused:?}");
+    let resumed = devart(&url, &["resume", "service", &short(model)])?.ok();
+    assert_eq!(resumed.stdout, "It goes on.\n");
+    devart(&url, &["pause", "service", "gpt-5"])?.refused("no service matches gpt-5");
+
+    let twin = format!("00000000-0000-7000-8000-0000{}", short(model));
+    sqlx::query("insert into devart.service_registry (id, name) values ($1::text::uuid, 'twin')")
+        .bind(&twin)
+        .execute(&db.owner)
+        .await?;
+    devart(&url, &["pause", "service", &short(model)])?.refused(&twin);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_api_takes_a_services_name_in_place_of_its_id() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = api.client(db.person("admin").await?);
+    let agent = api.agent(&db.agent(&[]).await?);
+    let (name, path) = ("openai/gpt 4o", "/api/services/openai%2Fgpt%204o");
+    let model = json!(service(&db.owner, name, "10").await?);
+    let small = json!(service(&db.owner, "small", "10").await?);
+    assert_eq!(admin.get(path).await?.expect(200)["id"], model);
+    let changed = admin
+        .put(path, json!({"substitute_service_id": "small"}))
+        .await?;
+    assert_eq!(changed.expect(200)["substitute_service_id"], small);
+    admin.get(&format!("{path}/prices")).await?.expect(200);
+    for action in ["pause", "resume"] {
+        admin
+            .post(&format!("{path}/{action}"), json!({}))
+            .await?
+            .expect(200);
+    }
+    let charge = agent
+        .post(&format!("{path}/charges"), json!({"amount_usd": 1}))
+        .await?;
+    assert_eq!(charge.expect(200)["charged_service_id"], model);
+    let hold = json!({"service_id": name, "estimate_usd": 1});
+    assert_eq!(
+        agent.post("/api/tasks/dispatch", hold).await?.expect(200)["service_id"],
+        model
+    );
+    let task = admin
+        .post("/api/tasks", json!({"title": "t", "service_id": name}))
+        .await?;
+    assert_eq!(task.expect(201)["service_id"], model);
+    let charges = admin
+        .get("/api/charges?service_id=openai%2Fgpt%204o")
+        .await?
+        .expect(200);
+    assert_eq!(charges["items"][0]["service_id"], model);
+    let charges = admin
+        .get("/api/charges?service_id=small")
+        .await?
+        .expect(200);
+    assert_eq!(charges["items"], json!([]));
+
+    admin.get("/api/services/nothing").await?.problem(404);
+    let refused = admin
+        .post("/api/tasks", json!({"title": "t", "service_id": "nothing"}))
+        .await?;
+    assert_eq!(refused.expect(422)["field"], "service_id");
+    Ok(())
+}

@@ -1,0 +1,67 @@
+//! Which database a command works on, and how it reaches the API.
+
+use anyhow::Result;
+use devart_common::sourced;
+
+use crate::support::Database;
+use crate::support::api::Api;
+use crate::support::cli::{Folder, command, run};
+
+async fn stops(db: &Database) -> Result<i64> {
+    let sql = "select count(*) from devart.stops";
+    Ok(sqlx::query_scalar(sql).fetch_one(&db.owner).await?)
+}
+
+#[tokio::test]
+async fn an_explicit_database_url_wins_inside_a_clone_and_the_command_says_where() -> Result<()> {
+    let (own, other) = (Database::create().await?, Database::create().await?);
+    let clone = Folder::new()?;
+    clone.write(
+        ".devart/env",
+        format!("export DATABASE_URL='{}'\n", own.url()),
+    )?;
+    let in_clone = |arguments: &[&str]| -> Result<_> {
+        let mut command = command(&other.url(), arguments)?;
+        command.env("DEVART_ROOT", clone.path(""));
+        Ok(command)
+    };
+    for arguments in [&["stop", "a test"][..], &["migrate"]] {
+        let said = run(&mut in_clone(arguments)?)?.ok().stderr;
+        assert!(
+            said.contains(other.name()) && said.contains("from DATABASE_URL"),
+            "{said}"
+        );
+        assert!(!said.contains('@'), "{said}");
+    }
+    assert_eq!((stops(&own).await?, stops(&other).await?), (0, 1));
+    assert_eq!(run(&mut in_clone(&["why"])?)?.ok().stderr, "");
+
+    // An address that a sourced .devart/env left in the shell is not the user's choice.
+    let mark = sourced::mark(&[("DATABASE_URL".to_owned(), other.url())]);
+    let said = run(in_clone(&["stop", "a test"])?.env(sourced::SOURCED, mark))?
+        .ok()
+        .stderr;
+    assert!(said.contains(own.name()), "{said}");
+    run(in_clone(&["resume"])?.env_remove("DATABASE_URL"))?.ok();
+    assert_eq!((stops(&own).await?, stops(&other).await?), (0, 1));
+    Ok(())
+}
+
+#[tokio::test]
+async fn proxy_variables_do_not_keep_a_command_from_the_api() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let http = api.client(db.person("supervisor").await?);
+    let (_, bearer) = http.credential().expect("a token");
+    let proxy = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let address = proxy.local_addr()?;
+    let mut logs = command(&db.url(), &["sandbox", "logs", "0123abcd"])?;
+    logs.env("DEVART_API_URL", &http.base)
+        .env("DEVART_TOKEN", bearer.trim_start_matches("Bearer "))
+        .env("HTTP_PROXY", format!("http://{address}"))
+        .env("ALL_PROXY", format!("socks5://{address}"))
+        .env_remove("NO_PROXY")
+        .env_remove("no_proxy");
+    run(&mut logs)?.refused("no sandbox matches 0123abcd");
+    Ok(())
+}

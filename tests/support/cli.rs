@@ -1,0 +1,87 @@
+//! The `devart` command on a test's database, outside of any clone.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::Result;
+use devart_common::random;
+
+use super::program;
+
+/// What a command printed.
+#[derive(Debug)]
+pub struct Ran {
+    pub is_success: bool,
+    pub stdout: String,
+    pub stderr: String,
+}
+
+impl Ran {
+    /// Panics unless the command succeeded.
+    #[track_caller]
+    pub fn ok(self) -> Self {
+        assert!(self.is_success, "{self:?}");
+        self
+    }
+
+    /// Panics unless the command failed with this cause.
+    #[track_caller]
+    pub fn refused(self, cause: &str) -> Self {
+        assert!(!self.is_success && self.stderr.contains(cause), "{self:?}");
+        self
+    }
+}
+
+/// The command, for a test that changes its environment.
+pub fn command(database_url: &str, arguments: &[&str]) -> Result<Command> {
+    let mut command = Command::new(program::path("devart")?);
+    command
+        .args(arguments)
+        .env("DEVART_ROOT", "/tmp")
+        .env("DATABASE_URL", database_url);
+    Ok(command)
+}
+
+/// Runs it to its end.
+pub fn run(command: &mut Command) -> Result<Ran> {
+    let output = command.output()?;
+    Ok(Ran {
+        is_success: output.status.success(),
+        stdout: String::from_utf8(output.stdout)?,
+        stderr: String::from_utf8(output.stderr)?,
+    })
+}
+
+/// Runs `devart` on this database.
+pub fn devart(database_url: &str, arguments: &[&str]) -> Result<Ran> {
+    run(&mut command(database_url, arguments)?)
+}
+
+/// A temporary folder that is removed with this value.
+pub struct Folder(PathBuf);
+
+impl Folder {
+    pub fn new() -> Result<Self> {
+        let path = std::env::temp_dir().join(format!("devart-cli-{}", random::word(8)));
+        std::fs::create_dir(&path)?;
+        Ok(Self(path))
+    }
+
+    pub fn path(&self, name: &str) -> String {
+        self.0.join(name).display().to_string()
+    }
+
+    /// Writes a file and its folders. Returns its path.
+    pub fn write(&self, name: &str, bytes: impl AsRef<[u8]>) -> Result<String> {
+        let path = self.0.join(name);
+        std::fs::create_dir_all(path.parent().unwrap_or(&self.0))?;
+        std::fs::write(&path, bytes)?;
+        Ok(self.path(name))
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
