@@ -80,6 +80,8 @@ suites! {
         "sdk" ["tests/test_model_clients.py", "tests/test_gateway_errors.py", "tests/test_proxies.py"]
     the_sdk_takes_service_names_and_replays_steps_exactly:
         "sdk" ["tests/test_service_names.py", "tests/test_step_order.py"]
+    the_sdk_calls_models_through_the_gateway:
+        "sdk" ["tests/test_gateway.py"]
     the_sdk_hears_of_stops:
         "sdk" ["tests/test_should_stop.py"]
     the_sdk_bounds_its_calls_and_works_with_an_older_api:
