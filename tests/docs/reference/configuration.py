@@ -25,7 +25,7 @@ def _section(text: str) -> Iterator[str]:
             name, _, default = line[1:].partition("=")
             rows.append([f"`{name}`", default and f"`{default}`", description])
     if rows:
-        yield table(["variable", "default", "description"], rows)
+        yield table(["variable", "default or example", "description"], rows)
 
 
 def blocks() -> Iterator[str]:
