@@ -30,6 +30,9 @@ comment on function devart.change_tasks is
 comment on function devart.find_tasks is
     'Returns the ids of visible tasks that match all non-null filters, newest first. q searches '
     'titles.';
+comment on function devart.find_by_short_id is
+    'Finds tasks, runs, approvals, agents, services, sandboxes and documents by the last eight '
+    'characters of their id.';
 comment on function devart.task_counts is
     'Counts matching tasks by status. is_more means that counting stopped: at 100,000, or at '
     '1,000 for filtered or finished tasks.';

@@ -6,6 +6,9 @@ comment on function devart.begin_step is
 comment on function devart.complete_step is
     'Saves a step''s result (up to 1 MiB), settles its hold if one is given, and extends the '
     'lease, in one transaction.';
+comment on function devart.complete_step_json is
+    'Works like complete_step, and also keeps the order of the result''s keys, in '
+    'task_steps.result_json.';
 comment on function devart.fail_step is
     'Records a step''s error. The step can run again; one with the effect once needs approval '
     'first.';

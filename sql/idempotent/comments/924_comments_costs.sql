@@ -1,5 +1,16 @@
--- Descriptions: Cost reports.
+-- Descriptions: Models and cost reports.
 
+comment on function devart.add_model is
+    'Adds a model to the gateway, or updates the one with this name. Prices are US dollars per '
+    'million tokens. The provider, prices and output limit default to devart.model_catalog. For '
+    'admins.';
+comment on function devart.remove_model is
+    'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
+comment on function devart.gateway_token is
+    'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
+comment on function devart.model_call_bodies is
+    'Returns the stored request and response of a model call. Returns no row while the call runs, '
+    'or if they were not stored or have expired.';
 comment on function devart.usage_by is
     'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
     'workflow, kind and unit.';

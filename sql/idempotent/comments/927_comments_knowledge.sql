@@ -13,6 +13,8 @@ comment on function devart.prepare_search is
     'at present.';
 comment on function devart.match_knowledge is
     'Returns the passages nearest to a vector that the caller supplies.';
+comment on function devart.search_terms is
+    'Returns the terms that a keyword search for this query looks up, 32 at most.';
 comment on function devart.knowledge_with_words is
     'Returns the passages that best match a query by keyword alone.';
 comment on function devart.publish_item is
