@@ -58,7 +58,7 @@ tests:
           - exp_labels: {severity: critical, job: devart, part: telegram, instance: a}
             exp_annotations:
               summary: telegram at a does not answer.
-              description: devart status says what each part does, devart doctor how to mend it.
+              description: Run devart status to see each component, and devart doctor for fixes.
 
   - name: nothing is done that time causes
     interval: 1m
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: For 2m 1s nobody has done what time causes.
-              description: Due tasks do not begin, and lost ones do not come back. The API's log says why.
+              summary: Maintenance has not run for 2m 1s.
+              description: Scheduled tasks do not start, and expired leases are not requeued. The API's log says why.
 
   - name: the API fails and is slow
     interval: 1m

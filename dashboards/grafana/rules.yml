@@ -10,7 +10,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.part }} at {{ $labels.instance }} does not answer."
-          description: "devart status says what each part does, devart doctor how to mend it."
+          description: "Run devart status to see each component, and devart doctor for fixes."
 
       - alert: DevartNotMaintained
         expr: min(devart_maintenance_age_seconds) > 60
@@ -18,8 +18,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "For {{ $value | humanizeDuration }} nobody has done what time causes."
-          description: "Due tasks do not begin, and lost ones do not come back. The API's log says why."
+          summary: "Maintenance has not run for {{ $value | humanizeDuration }}."
+          description: "Scheduled tasks do not start, and expired leases are not requeued. The API's log says why."
 
       - alert: DevartRequestsFail
         expr: >-
@@ -29,7 +29,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The API cannot answer {{ $value | humanizePercentage }} of its requests."
+          summary: "The API is failing {{ $value | humanizePercentage }} of its requests."
           description: "Its log says why: devart logs api."
 
       - alert: DevartSlow
@@ -40,8 +40,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One in twenty requests takes longer than {{ $value | humanizeDuration }}."
-          description: "The dashboard devart: operations shows which routes."
+          summary: "p95 request latency is {{ $value | humanizeDuration }}."
+          description: "See the slowest routes in the dashboard devart: operations."
 
       - alert: DevartConnectionsUsedUp
         expr: devart_database_idle_connections == 0
@@ -67,7 +67,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} messages of {{ $labels.topic }} were given up."
+          summary: "{{ $value }} messages of {{ $labels.topic }} were dead-lettered."
           description: "devart outbox list says why; devart outbox replay sends them again."
 
       - alert: DevartBrokerLost
@@ -85,5 +85,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "RabbitMQ takes no messages."
+          summary: "RabbitMQ is blocking publishers."
           description: "It is short of memory or disk."

@@ -49,7 +49,7 @@ impl Acting {
     pub fn on(self, task_id: Option<Uuid>) -> Result<Option<Uuid>, Error> {
         match self.only_task {
             Some(only) if task_id != Some(only) => Err(Error::Forbidden(
-                "the token is for one task, and this is not for that task",
+                "the token is for one task, and this request is outside that task",
             )),
             _ => Ok(self.agent),
         }

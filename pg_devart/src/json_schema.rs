@@ -122,14 +122,14 @@ pub fn check(field: &'static str, schema: &Value, applied: &Value) -> Result<(),
     }
     match linear(applied) {
         Ok(_) => Ok(()),
-        Err(error) => refuse(format!("is no JSON Schema: {}", told(error))),
+        Err(error) => refuse(format!("is not a valid JSON Schema: {}", told(error))),
     }
 }
 
 fn misfit_of(error: &ValidationError) -> Misfit {
     let sentence = |told: String| match error.kind() {
         ValidationErrorKind::FalseSchema => {
-            "must have nothing but what its schema declares".to_owned()
+            "must have only the properties that its schema declares".to_owned()
         }
         _ => format!("must fit: {told}"),
     };

@@ -116,7 +116,7 @@ fn sensible<T>(session: &Session, key: &str, read: impl Fn(&RawJsonb) -> Option<
     if let Some(value) = set {
         match read(&value) {
             Some(value) => return value,
-            None => warning!("the setting {key} makes no sense: its default is used"),
+            None => warning!("the setting {key} is invalid: its default is used"),
         }
     }
     let default = default_of::<RawJsonb>(session, key, c"value");

@@ -38,11 +38,11 @@ const KINDS: [Kind; 11] = [
     Kind::Endless,
     Kind::Message(
         "jsonb_build_object('kind', 'nonsense')",
-        "is no message of this topic",
+        "is invalid for this topic",
     ),
     Kind::Message(
         "jsonb_build_object('title', (repeat('[', 200) || repeat(']', 200))::jsonb)",
-        "is no message of this topic",
+        "is invalid for this topic",
     ),
     Kind::Message(
         "jsonb_build_object('routing_key', repeat('k', 300))",
@@ -96,7 +96,7 @@ impl Kind {
     fn fate(self) -> (&'static str, &'static str) {
         match self {
             Kind::Payload(_) => ("FAILED", "cannot be handed out: its payload must not"),
-            Kind::Estimate => ("FAILED", "its money cannot be set aside"),
+            Kind::Estimate => ("FAILED", "its estimated cost cannot be reserved"),
             Kind::Endless => ("FAILED", "run_at must be a time from 1970 to 2999"),
             Kind::Message(_, reason) => ("BURIED", reason),
         }

@@ -41,7 +41,7 @@ const PANELS: &[(&str, &[Column])] = &[
     ),
     (
         "Waiting time",
-        &[("time", None), ("median", None), ("95 of 100", None)],
+        &[("time", None), ("median", None), ("p95", None)],
     ),
     (
         "Money spent per service",
@@ -63,7 +63,7 @@ const PANELS: &[(&str, &[Column])] = &[
         ],
     ),
     (
-        "Further budgets",
+        "Other budgets",
         &[
             ("of", None),
             ("id", None),

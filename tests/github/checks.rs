@@ -394,7 +394,7 @@ async fn of_a_workflow_it_says_whom_the_run_waits_for() -> Result<()> {
     let first = world.under_review(1, "a").await?;
     assert_eq!(titles(&world).await?, ["Under review"]);
     complete(&world.db.owner, &first).await?;
-    assert_eq!(titles(&world).await?, ["Waiting for people"]);
+    assert_eq!(titles(&world).await?, ["Waiting for approval"]);
     let approve = "select devart.decide_approval(id, 'approve') from devart.approvals";
     sqlx::query(approve).execute(&world.db.owner).await?;
     assert_eq!(titles(&world).await?, ["Waiting for an agent"]);
@@ -409,7 +409,7 @@ async fn of_a_workflow_there_is_one_however_fast_its_agent_was() -> Result<()> {
     start_runs(&world, true).await?;
     let fast = world.under_review(1, "a").await?;
     complete(&world.db.owner, &fast).await?;
-    let expected = ["Under review", "Waiting for people"];
+    let expected = ["Under review", "Waiting for approval"];
     assert_eq!(titles(&world).await?, expected);
     Ok(())
 }

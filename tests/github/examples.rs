@@ -57,7 +57,8 @@ async fn each_is_taken_and_answered_with_a_reason_or_a_task() -> Result<()> {
                 answer["task_id"].is_string() || !reason.is_empty(),
                 "{name} {action}: {answer}"
             );
-            let is_understood = !reason.contains("understand") && !reason.contains("failed at it");
+            let is_understood =
+                !reason.contains("payload is invalid") && !reason.contains("processing failed");
             assert!(is_understood, "{name} {action}: {answer}");
         }
     }

@@ -284,9 +284,21 @@ async fn of_all_but_the_owner_github_is_asked_whether_they_may_write_there() -> 
         Ok((row.0, row.1.unwrap_or_default()))
     };
     for (id, association, permission, status, why) in [
-        ("1", "MEMBER", Some("read"), "ignored", "only who may write"),
+        (
+            "1",
+            "MEMBER",
+            Some("read"),
+            "ignored",
+            "only users with write access",
+        ),
         ("2", "COLLABORATOR", None, "ignored", "Not Found"),
-        ("3", "NONE", Some("none"), "ignored", "only who may write"),
+        (
+            "3",
+            "NONE",
+            Some("none"),
+            "ignored",
+            "only users with write access",
+        ),
         // A member who keeps that to himself.
         ("4", "CONTRIBUTOR", Some("write"), "accepted", ""),
     ] {
@@ -414,7 +426,7 @@ async fn what_is_not_understood_is_kept_with_the_reason_and_judged_anew() -> Res
             let answer = world.deliver_as(&id, event, payload).await?;
             assert_eq!(answer["status"], "ignored", "{id}");
             let reason = answer["reason"].as_str().unwrap_or_default();
-            assert!(reason.contains("does not understand"), "{id}: {reason}");
+            assert!(reason.contains("the payload is invalid"), "{id}: {reason}");
         }
     }
     let list = "select count(*) from devart.webhook_deliveries() where status = 'ignored'

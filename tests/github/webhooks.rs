@@ -139,7 +139,7 @@ async fn a_delivery_that_cannot_be_read_is_noted_whatever_it_is_about() -> Resul
 /// The answer says so, and why.
 fn is_not_understood(answer: &Value, why: &str) {
     let reason = answer["reason"].as_str().unwrap_or_default();
-    let is_told = reason.contains("does not understand") && reason.contains(why);
+    let is_told = reason.contains("the payload is invalid") && reason.contains(why);
     assert!(answer["status"] == "ignored" && is_told, "{answer}");
 }
 
@@ -210,10 +210,7 @@ async fn a_signed_delivery_that_makes_no_sense_is_listed_with_the_reason() -> Re
         .env("DATABASE_URL", db.url())
         .output()?;
     let shown = String::from_utf8(output.stdout)?;
-    assert!(
-        shown.contains("ignored: devart does not understand"),
-        "{shown}"
-    );
+    assert!(shown.contains("ignored: the payload is invalid"), "{shown}");
 
     let signature = sign(WEBHOOK_SECRET, PAYLOAD)?;
     let answer = deliver(&api, "cut", PAYLOAD, Some(signature)).await?;

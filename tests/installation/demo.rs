@@ -111,7 +111,7 @@ async fn in_sandboxes(clone: &Clone) -> Result<Vec<&'static str>> {
         "it has sorted, and reached nobody",
         "its lease of the task is over",
         "the agent's next command is refused (409)",
-        "its sandbox is TERMINATED: the lease of its task is over",
+        "its sandbox is TERMINATED: the lease of its task has ended",
         "pays 0.001 USD for each second",
         "the sandbox is SUSPENDED (budget exceeded",
         "the sandbox is RUNNING again, with its files: half of it",

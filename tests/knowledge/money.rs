@@ -243,7 +243,7 @@ async fn without_money_texts_wait_and_are_found_by_their_words() -> Result<()> {
     eventually("the bridge says so", async || {
         db.maintain().await.ok()?;
         let said = bridge.readiness().await.ok()?;
-        said.contains("waits for money").then_some(())
+        said.contains("waiting for budget").then_some(())
     })
     .await;
     assert_eq!(super::titles(&db, "money").await?, ["t"]);

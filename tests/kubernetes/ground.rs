@@ -194,7 +194,7 @@ async fn whether_policies_are_enforced_is_found_out_once_and_told() -> Result<()
 async fn a_connection_that_fails_for_everybody_proves_no_policy() -> Result<()> {
     let world = World::create().await?;
     for (image, words) in [
-        (CUT_OFF_IMAGE, "Nobody knows whether this cluster enforces"),
+        (CUT_OFF_IMAGE, "It is unknown whether this cluster enforces"),
         (UNGUARDED_IMAGE, "DOES NOT ENFORCE NETWORK POLICIES"),
     ] {
         let bridge = world

@@ -151,7 +151,7 @@ async fn why_a_pod_ended_is_told_in_words() -> Result<()> {
     node.fail(&world.namespace, &id.to_string(), "OOMKilled")
         .await?;
     let row = world.becomes(id, "FAILED").await;
-    assert_eq!(row["phase_reason"], "it used more memory than it may");
+    assert_eq!(row["phase_reason"], "it exceeded its memory limit");
     assert_eq!(row["exit_code"], 137);
     world.until_nothing_is_left().await;
     Ok(())

@@ -54,7 +54,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
         (
             "publish greet.yaml acme/greet@1.0.0",
             false,
-            "was published already",
+            "is already published",
         ),
         (
             "publish greeter.yaml acme/greeter@0.1.0",

@@ -107,7 +107,7 @@ async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
         (
             "AGENT",
             agent(json!({"configuration_schema": {"properties": {"a": {"type": "text"}}}})),
-            "configuration_schema is no JSON Schema",
+            "configuration_schema is not a valid JSON Schema",
         ),
         // One that can take minutes, and that nothing ends.
         (
@@ -115,7 +115,7 @@ async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
             agent(
                 json!({"configuration_schema": {"properties": {"a": {"pattern": "(?=(a*)*b)x"}}}}),
             ),
-            "configuration_schema is no JSON Schema",
+            "configuration_schema is not a valid JSON Schema",
         ),
         (
             "AGENT",

@@ -81,7 +81,8 @@ async fn what_no_call_can_have_cost_is_refused_and_stops_nobody() -> Result<()> 
         let refused = run_sql(&mut session, sql).await;
         assert_eq!(sqlstate(&refused), "22023", "{way}");
         let text = refusal(refused);
-        let expected = format!("{field} must not come to more than a million US dollars beyond");
+        let expected =
+            format!("{field} must not exceed the reserved amount by more than a million");
         assert!(text.starts_with(&expected), "{way}: {text}");
         can_pay(&db, &other, id).await?;
     }

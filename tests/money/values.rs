@@ -367,7 +367,7 @@ async fn a_task_whose_money_cannot_be_reckoned_fails_alone() -> Result<()> {
             assert_eq!(set_aside.status, "FAILED", "{what}");
             let why = set_aside.last_error.expect("a reason");
             assert!(
-                why.contains("its money cannot be set aside"),
+                why.contains("its estimated cost cannot be reserved"),
                 "{what}: {why}"
             );
             assert!(set_aside.finished_at.is_some(), "{what}");

@@ -12,11 +12,11 @@ use crate::support::{run_sql, sqlstate};
 async fn the_end_of_a_lease_ends_its_sandbox_in_the_same_transaction() -> Result<()> {
     for (end, reason) in [
         ("complete", "its task has ended"),
-        ("fail", "the lease of its task is over"),
-        ("release", "the lease of its task is over"),
+        ("fail", "the lease of its task has ended"),
+        ("release", "the lease of its task has ended"),
         ("cancel", "its task has ended"),
-        ("deactivate", "the lease of its task is over"),
-        ("wait", "the lease of its task is over"),
+        ("deactivate", "the lease of its task has ended"),
+        ("wait", "the lease of its task has ended"),
     ] {
         let mut world = World::create().await?;
         let id = world.running().await?;

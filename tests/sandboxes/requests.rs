@@ -120,7 +120,7 @@ async fn without_a_runner_it_is_said_why_there_is_none() -> Result<()> {
     let mut session = db.session_as(agent.caller()).await?;
     let nobody = request(&mut session, json!({})).await;
     assert_eq!(sqlstate(&nobody), "55000");
-    assert!(refusal(nobody).contains("no runner of sandboxes is at work"));
+    assert!(refusal(nobody).contains("no sandbox runner is online"));
 
     let mut local = Runner::named(&db, "local").await?;
     local
@@ -166,7 +166,7 @@ async fn by_hand_a_refusal_is_told_in_its_own_words() -> Result<()> {
         .output()
         .await?;
     let said = String::from_utf8_lossy(&output.stderr);
-    let words = "asking for a sandbox: image cannot be run: no runner of sandboxes is at work";
+    let words = "asking for a sandbox: image cannot be run: no sandbox runner is online";
     assert!(!output.status.success() && said.contains(words), "{said}");
     Ok(())
 }

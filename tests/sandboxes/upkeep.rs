@@ -13,7 +13,7 @@ async fn each_ends_for_its_reason() -> Result<()> {
         ("expires_at = now()", "its time was up"),
         (
             "requested_at = now() - interval '1 hour', changed_at = now() - interval '1 hour'",
-            "nobody used it, and its agent was silent",
+            "it was idle, and its agent sent no heartbeat",
         ),
         (
             "status = 'SUSPENDED'; update devart.agent_sandboxes

@@ -200,7 +200,7 @@ async fn what_cannot_be_kept_is_refused_with_advice() -> Result<()> {
     let large = json!("x".repeat(1024 * 1024));
     assert_eq!(
         refusal(complete(&db.owner, &held, "one", large).await),
-        "result must not be longer than 1 MiB: keep it elsewhere, and save where"
+        "result must not be longer than 1 MiB: store it elsewhere and save a reference to it"
     );
     assert_eq!(
         complete(&db.owner, &held, "one", json!("x".repeat(1_000_000))).await?,

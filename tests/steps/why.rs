@@ -57,12 +57,12 @@ async fn a_circle_that_no_dependency_shows_is_told() -> Result<()> {
     let stuck: Vec<(Uuid, String)> = sqlx::query_as("select task_id, problem from devart.stuck")
         .fetch_all(&db.owner)
         .await?;
-    let problem = "it waits for its children, of which one waits for it";
+    let problem = "it is waiting for a child task that depends on it";
     assert_eq!(stuck, [(held.task_id, problem.to_owned())]);
     for (task_id, words) in [
-        (held.task_id, "One of them waits for it"),
-        (between, "waits for it in turn"),
-        (child, "waits for it in turn"),
+        (held.task_id, "One of them depends on this task"),
+        (between, "This is a deadlock"),
+        (child, "This is a deadlock"),
     ] {
         let (sentence, _) = says(&db.owner, task_id).await?;
         assert!(sentence.contains(words), "{sentence}");
@@ -90,7 +90,7 @@ async fn each_state_says_what_it_waits_for_and_who_moves_it() -> Result<()> {
     begin(&db.owner, &held, "read", "pure").await?;
     expect(
         held.task_id,
-        "works on it, in attempt 1, at its step read",
+        "is running it, attempt 1, step read",
         &["agent"],
     )
     .await?;
@@ -99,28 +99,28 @@ async fn each_state_says_what_it_waits_for_and_who_moves_it() -> Result<()> {
         json!({"title": "b", "depends_on": [held.task_id]}),
     )
     .await?;
-    expect(
-        blocked,
-        "waits for a task that must be done before.",
-        &["task"],
-    )
-    .await?;
+    expect(blocked, "Waiting for a task to finish.", &["task"]).await?;
     let asking = create(&db.owner, json!({"title": "a", "needs_approval": true})).await?;
-    expect(asking, "People must approve it: 0 of 1 votes", &["people"]).await?;
+    expect(asking, "Waiting for approval: 0 of 1 votes", &["people"]).await?;
     let later = json!({"title": "l", "run_at": "2999-01-01T00:00:00Z"});
     let later = create(&db.owner, later).await?;
-    expect(later, "to begin at 2999-01-01 00:00 UTC", &["time"]).await?;
+    expect(
+        later,
+        "Scheduled to start at 2999-01-01 00:00 UTC",
+        &["time"],
+    )
+    .await?;
     let mut session = db.session_as(agent.caller()).await?;
     sqlx::query("select devart.agent_heartbeat()")
         .execute(&mut session)
         .await?;
     let ready = create(&db.owner, json!({"title": "r"})).await?;
-    expect(ready, "next agent that is free", &["agent"]).await?;
+    expect(ready, "next available agent", &["agent"]).await?;
     let odd = json!({"title": "o", "required_capabilities": ["magic"]});
     let odd = create(&db.owner, odd).await?;
     expect(
         odd,
-        "no agent is there that has the capabilities magic",
+        "no online agent has the required capabilities: magic",
         &[],
     )
     .await?;
@@ -131,7 +131,7 @@ async fn each_state_says_what_it_waits_for_and_who_moves_it() -> Result<()> {
         .execute(&db.owner)
         .await?;
     claim_funded(&db.owner, agent.id, 1).await?;
-    expect(costly, "Its money was refused", &["people", "money"]).await?;
+    expect(costly, "Waiting for budget", &["people", "money"]).await?;
     complete(&db.owner, &held, "read", json!(1)).await?;
     wait_for(&db.owner, &held, "await_event", "'paid', '2999-01-01', '7'").await?;
     expect(
@@ -146,7 +146,7 @@ async fn each_state_says_what_it_waits_for_and_who_moves_it() -> Result<()> {
         .await?;
     expect(
         held.task_id,
-        "It is paused: not now. It waits",
+        "It is paused: not now. Waiting for",
         &["people", "event", "time"],
     )
     .await?;
@@ -168,8 +168,8 @@ async fn a_task_that_only_paused_agents_could_take_waits_for_people() -> Result<
         query.execute(&db.owner).await?;
         says(&db.owner, task).await
     };
-    let free = "It is in the queue, and goes to the next agent that is free.";
-    let paused = "It is in the queue, and each agent that could take it is paused.";
+    let free = "Queued for the next available agent.";
+    let paused = "Queued, but every agent that could claim it is paused.";
     for (change, sentence, mover) in [
         ("select devart.agent_heartbeat($1)", free, "agent"),
         ("select devart.pause('agent', $1)", paused, "people"),
@@ -203,15 +203,15 @@ async fn a_task_that_all_who_are_there_gave_back_waits_for_the_time_of_the_first
         .execute(&db.owner)
         .await?;
     let (sentence, movers) = says(&db.owner, task).await?;
-    let expected = "It is in the queue. Each agent that could take it has given it back, and is \
-                    offered it again at ";
+    let expected =
+        "Queued, but every agent that could claim it has declined it. It will be offered again at ";
     assert!(sentence.starts_with(expected), "{sentence}");
     assert_eq!(movers, ["time"]);
     sqlx::query(is_there)
         .bind(away.id)
         .execute(&db.owner)
         .await?;
-    let free = "It is in the queue, and goes to the next agent that is free.";
+    let free = "Queued for the next available agent.";
     let expected = (free.to_owned(), vec!["agent".to_owned()]);
     assert_eq!(says(&db.owner, task).await?, expected);
     Ok(())
@@ -225,11 +225,11 @@ async fn a_failed_task_says_its_error_and_a_retry_its_time() -> Result<()> {
         says(&db.owner, held.task_id)
             .await?
             .0
-            .starts_with("It failed, and is tried again at")
+            .starts_with("The last attempt failed. Next retry at")
     );
     let (db, _, held) = at_work().await?;
     fail(&db.owner, &held, false).await?;
-    let expected = "It failed for good: it broke. People can retry it.";
+    let expected = "It failed permanently: it broke. You can retry it.";
     assert_eq!(says(&db.owner, held.task_id).await?.0, expected);
     Ok(())
 }
@@ -276,7 +276,7 @@ async fn what_nothing_moves_on_is_stuck() -> Result<()> {
     expire_lease(&db.owner, held.task_id).await?;
     assert_eq!(
         problems().await?,
-        ["it waits for people, who are not asked anything"]
+        ["it is awaiting approval, but has no pending request"]
     );
     sqlx::query(
         "update devart.tasks set lease_expires_at = now() - interval '1 hour' where id = $1",
@@ -302,7 +302,10 @@ async fn a_question_whose_time_is_over_and_that_nobody_ends_is_stuck() -> Result
     let stuck: Vec<String> = sqlx::query_scalar("select problem from devart.stuck")
         .fetch_all(&db.owner)
         .await?;
-    assert_eq!(stuck, ["nobody decided in time, and it was not told"]);
+    assert_eq!(
+        stuck,
+        ["its approval request expired, but it is still waiting"]
+    );
     Ok(())
 }
 
@@ -323,7 +326,7 @@ fn fails_as_it_goes<T>(left: T) -> Result<()> {
     let failed = catch_unwind(AssertUnwindSafe(|| drop(left)));
     let told = failed.expect_err("it is stuck");
     let told = told.downcast_ref::<String>().context("words")?;
-    let expected = "asks, AWAITING_APPROVAL: it waits for people, who are not asked anything";
+    let expected = "asks, AWAITING_APPROVAL: it is awaiting approval, but has no pending request";
     assert!(told.contains(expected), "{told}");
     Ok(())
 }

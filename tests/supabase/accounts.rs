@@ -161,7 +161,7 @@ async fn what_only_supabase_auth_can_do_to_accounts_is_refused_in_words() -> Res
     ] {
         let outcome = sqlx::query(sql).bind(email).execute(&mut operator).await;
         assert_eq!(sqlstate(&outcome), "P0002", "{sql}");
-        assert!(refusal(outcome).starts_with("Supabase Auth keeps the accounts"));
+        assert!(refusal(outcome).starts_with("accounts are managed by Supabase Auth"));
     }
     let listed: Vec<String> = sqlx::query_scalar("select email from devart_private.list_users()")
         .fetch_all(&mut operator)

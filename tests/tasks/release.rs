@@ -156,7 +156,7 @@ async fn what_an_agent_does_not_know_is_offered_again_later_and_later() -> Resul
     assert_eq!((now.status.as_str(), now.retry_count), ("TODO", 0));
     assert!(
         now.last_error
-            .is_some_and(|error| error.contains("does not know"))
+            .is_some_and(|error| error.contains("has no handler"))
     );
     Ok(())
 }

@@ -56,7 +56,12 @@ async fn a_button_gives_the_vote_of_whoever_presses_it_under_every_rule() -> Res
     let (viewer, _) = it.linked("viewer").await?;
     let (approver, decider) = it.linked("supervisor").await?;
     for (count, person, button, note) in [
-        (1, &it.stranger(), "Approve", "I do not know you"),
+        (
+            1,
+            &it.stranger(),
+            "Approve",
+            "Your Telegram account is not linked",
+        ),
         (
             2,
             &viewer,
@@ -141,7 +146,7 @@ async fn whoever_is_asked_about_work_from_outside_is_told_so() -> Result<()> {
     let arguments = json!({"title": "deploy", "parent_task_id": strangers, "needs_approval": true});
     create(&it.db.owner, arguments).await?;
     let message = it.message(GROUP, "people are asked", asks).await;
-    let told = "⚠️ from outside: strangers may have written this\ndeploy\n";
+    let told = "⚠️ untrusted input: read with care\ndeploy\n";
     assert!(message.text.contains(told), "{message:?}");
     Ok(())
 }
@@ -180,7 +185,7 @@ async fn a_quorum_is_counted_and_a_decision_elsewhere_ends_the_question() -> Res
     let late = it.note(3).await;
     assert_eq!(
         late,
-        "❌ decide: people have decided this, or are not asked any more"
+        "❌ decide: this request is already decided or no longer open"
     );
     assert_eq!(status(&it.db.owner, task).await?, "CANCELLED");
     Ok(())
@@ -202,7 +207,7 @@ async fn what_is_changed_is_asked_anew_and_the_old_buttons_are_dead() -> Result<
     assert_ne!(new.number, old.number);
     let is_over = |it: &Message| it.number == old.number && it.buttons.is_empty();
     let over = it.message(GROUP, "the old question is over", is_over).await;
-    assert!(over.text.contains("not asked any more"), "{over:?}");
+    assert!(over.text.contains("closed: decided elsewhere"), "{over:?}");
     Ok(())
 }
 
@@ -391,10 +396,7 @@ async fn nobody_says_yes_by_a_button_to_what_they_do_not_see() -> Result<()> {
     assert_eq!(asked.len(), 6, "{asked:?}");
     for message in asked {
         assert!(message.buttons.is_empty(), "{message:?}");
-        assert!(
-            message.text.contains("does not show all of it"),
-            "{message:?}"
-        );
+        assert!(message.text.contains("is not shown in full"), "{message:?}");
     }
     Ok(())
 }
@@ -419,10 +421,7 @@ async fn nobody_says_yes_by_a_button_to_a_task_that_they_do_not_see() -> Result<
     assert_eq!(asked.len(), 4, "{asked:?}");
     for message in &asked {
         assert_eq!(message.buttons.len(), 2, "{message:?}");
-        assert!(
-            message.text.contains("does not show all of it"),
-            "{message:?}"
-        );
+        assert!(message.text.contains("is not shown in full"), "{message:?}");
     }
     // An older bridge would show the button.
     let (person, _) = it.linked("supervisor").await?;
@@ -433,7 +432,7 @@ async fn nobody_says_yes_by_a_button_to_a_task_that_they_do_not_see() -> Result<
         "id": "1", "from": {"id": person.number}, "data": data,
     }}));
     let refused = it.note(1).await;
-    assert!(refused.contains("not all of it is shown here"), "{refused}");
+    assert!(refused.contains("is not shown in full here"), "{refused}");
     Ok(())
 }
 

@@ -35,13 +35,13 @@ async fn a_supervisor_stops_and_resumes_and_history_says_who_and_how() -> Result
         "{status}"
     );
     let resumed = person.ask("/resume").await;
-    assert!(resumed.starts_with("▶️ everything goes on"), "{resumed}");
+    assert!(resumed.starts_with("▶️ everything resumed"), "{resumed}");
     assert!(
         resumed.contains("still stopped:\n• agent agent "),
         "{resumed}"
     );
     let resumed = person.ask(&format!("/resume agent {agent}")).await;
-    assert!(resumed.starts_with("▶️ it goes on: agent "), "{resumed}");
+    assert!(resumed.starts_with("▶️ resumed: agent "), "{resumed}");
     assert!(stops(&it).await?.is_empty());
     let by: Vec<(String, String)> = sqlx::query_as(
         "select distinct actor, login from devart.audit_log where table_name = 'stops'",
@@ -75,7 +75,7 @@ async fn a_viewer_looks_and_does_nothing() -> Result<()> {
         viewer.say(&text);
     }
     viewer.say("/inbox");
-    let read = viewer.reads("no approval waits").await;
+    let read = viewer.reads("no pending approvals").await;
     let refusals = read.matches("only supervisors may do this").count();
     assert_eq!(refusals, 4, "{read}");
     assert_eq!(stops(&it).await?, ["agent"]);
@@ -125,7 +125,7 @@ async fn status_names_what_is_put_off_and_suspended() -> Result<()> {
         status.contains("• *spent*: its budget is spent"),
         "{status}"
     );
-    assert!(status.contains("• late: put off until "), "{status}");
+    assert!(status.contains("• late: rate-limited until "), "{status}");
     Ok(())
 }
 

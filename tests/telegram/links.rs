@@ -14,12 +14,15 @@ async fn a_code_links_whoever_sends_it_once() -> Result<()> {
     let account = it.db.person("viewer").await?;
     let (person, other) = (it.stranger(), it.stranger());
     let hint = person.ask("/status").await;
-    assert!(hint.starts_with("I do not know you"), "{hint}");
+    assert!(
+        hint.starts_with("Your Telegram account is not linked"),
+        "{hint}"
+    );
     let code = it.link_code(account).await?;
     let linked = person.ask(&format!("/link {}", code.to_lowercase())).await;
     assert!(linked.starts_with("✅ linked"), "{linked}");
     let again = other.ask(&format!("/link {code}")).await;
-    assert!(again.starts_with("that is no code"), "{again}");
+    assert!(again.starts_with("invalid or expired code"), "{again}");
     let status = person.ask("/status").await;
     assert!(status.starts_with("▶️ nothing is stopped"), "{status}");
     assert_eq!(person.ask("/unlink").await, "not linked any more");
@@ -44,7 +47,7 @@ async fn a_code_that_somebody_sent_makes_nobody_act_for_another_account() -> Res
     let (person, account) = it.linked("supervisor").await?;
     let code = it.link_code(it.db.person("viewer").await?).await?;
     let refused = person.ask(&format!("/start {code}")).await;
-    assert!(refused.contains("you are linked already"), "{refused}");
+    assert!(refused.contains("you are already linked"), "{refused}");
     let linked: Vec<uuid::Uuid> =
         sqlx::query_scalar("select user_id from devart_private.telegram_links")
             .fetch_all(&it.db.owner)
@@ -80,12 +83,12 @@ async fn a_code_is_over_after_its_time_and_when_there_is_a_newer_one() -> Result
     let first = it.link_code(account).await?;
     let second = it.link_code(account).await?;
     let refused = person.ask(&format!("/link {first}")).await;
-    assert!(refused.starts_with("that is no code"), "{refused}");
+    assert!(refused.starts_with("invalid or expired code"), "{refused}");
     sqlx::query("update devart_private.telegram_link_codes set expires_at = now()")
         .execute(&it.db.owner)
         .await?;
     let refused = person.ask(&format!("/link {second}")).await;
-    assert!(refused.starts_with("that is no code"), "{refused}");
+    assert!(refused.starts_with("invalid or expired code"), "{refused}");
     Ok(())
 }
 
@@ -99,8 +102,8 @@ async fn who_guesses_may_do_so_five_times() -> Result<()> {
         guesser.say(&format!("/link {guess}"));
     }
     guesser.say(&format!("/link {code}"));
-    let read = guesser.reads("too many codes").await;
-    assert_eq!(read.matches("that is no code").count(), 5, "{read}");
+    let read = guesser.reads("too many invalid codes").await;
+    assert_eq!(read.matches("invalid or expired code").count(), 5, "{read}");
     assert!(!read.contains("linked"), "{read}");
     let links: i64 = sqlx::query_scalar("select count(*) from devart_private.telegram_links")
         .fetch_one(&it.db.owner)
@@ -118,9 +121,9 @@ async fn a_stranger_is_told_how_to_link_and_not_again_and_again() -> Result<()> 
         stranger.say(text);
     }
     let last = stranger.ask("/link 1").await;
-    let read = stranger.reads("that is no code").await;
+    let read = stranger.reads("invalid or expired code").await;
     assert_eq!(
-        read.matches("I do not know you").count(),
+        read.matches("Your Telegram account is not linked").count(),
         1,
         "{last}: {read}"
     );

@@ -33,10 +33,10 @@ async fn people_are_reminded_once_in_a_while_of_all_that_waits_for_long() -> Res
     it.wait_until_all_is_told(0).await;
     let told = it.telegram.accepted();
     assert!(
-        told[0].starts_with("⏰ 2 approvals wait since "),
+        told[0].starts_with("⏰ 2 approvals pending since "),
         "{told:?}"
     );
-    assert!(told[0].contains(": first (from outside)\n"), "{told:?}");
+    assert!(told[0].contains(": first (untrusted input)\n"), "{told:?}");
     sqlx::query(
         "update devart_private.maintenance set approvals_reminded_at = now() - interval '2 hours'",
     )

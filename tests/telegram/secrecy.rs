@@ -23,7 +23,7 @@ async fn the_token_is_in_no_log_and_no_reason() -> Result<()> {
     it.wait_until_all_is_told(1).await;
     let (_, mut log) = bridge.stop().await;
     assert!(
-        log.contains("retrying message") && log.contains("buried message"),
+        log.contains("retrying message") && log.contains("dead-lettered message"),
         "{log}"
     );
     let nobody = format!("http://127.0.0.1:{}", ports::any_free()?);

@@ -77,7 +77,7 @@ async fn a_bridge_killed_before_it_confirms_repeats_nothing_and_loses_nothing() 
         .await?;
     end_turn(&it).await?;
     let _successor = it.bridge().await?;
-    stranger.reads("I do not know you").await;
+    stranger.reads("Your Telegram account is not linked").await;
     assert!(!is_stopped(&it).await?, "it stopped again");
     person.reads("everything is stopped: now").await;
     Ok(())

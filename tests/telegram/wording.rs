@@ -72,7 +72,7 @@ async fn a_stop_is_told_in_words_whatever_its_reason() -> Result<()> {
         panic!("{told:?}");
     };
     assert!(text.starts_with("⛔ The agent "), "{text}");
-    let end = format!("\n{SPECIAL}\nwhat is in hand may end; nothing else begins");
+    let end = format!("\n{SPECIAL}\nrunning tasks may finish; no new work starts");
     assert!(text.ends_with(&end), "{text}");
     Ok(())
 }

@@ -34,7 +34,9 @@ async fn a_mistake_is_told_with_file_line_and_template() -> Result<()> {
         ("name: w\ntemplates: [", format!("{path}, line ")),
         (
             "name: w\ntemplates:\n  - key: a\n    title_template: A\n    condition: tasks.b.status\n",
-            format!("{path}, line 5: templates.a.condition reads tasks.b, which is not before it"),
+            format!(
+                "{path}, line 5: templates.a.condition reads tasks.b, which it does not depend on"
+            ),
         ),
         (
             "name: w\ntemplates:\n  - key: a\n    title: A\n",

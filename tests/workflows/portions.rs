@@ -84,7 +84,7 @@ async fn a_template_that_takes_too_long_by_itself_fails_by_itself() -> Result<()
     while world.status(run_id).await?.0 == "RUNNING" {
         maintain(&mut session).await?;
     }
-    let reason = "b failed: making its tasks took longer than 1s, 3 times";
+    let reason = "b failed: creating its tasks took longer than 1s, 3 times";
     assert_eq!(world.status(run_id).await?.1.as_deref(), Some(reason));
     Ok(())
 }

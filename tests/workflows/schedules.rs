@@ -364,7 +364,7 @@ async fn after_a_day_of_downtime_only_the_last_hour_is_made_up_for() -> Result<(
     set_clock(&world, "2026-03-02T10:30Z").await?;
     world.db.maintain().await?;
     let outcomes = outcomes(&world).await?;
-    let late = "it could not be made in time, and is older than catch_up_seconds";
+    let late = "it could not be started in time, and is older than catch_up_seconds";
     let (last, passed_over) = outcomes.split_last().expect("starts");
     assert_eq!(last, "run");
     assert_eq!(passed_over, vec![late; 23], "each is a row");
@@ -627,7 +627,7 @@ async fn a_name_is_a_line_that_people_can_read() -> Result<()> {
 
 #[tokio::test]
 async fn a_start_that_waits_while_its_schedule_is_changed_is_made_or_noted() -> Result<()> {
-    let other_times = "its schedule was given other times before it was made";
+    let other_times = "its schedule changed before the run was created";
     for (change, outcome) in [
         (json!({"jitter_seconds": 0}), "run"),
         (json!({"cron": "@yearly"}), other_times),

@@ -102,7 +102,7 @@ async fn a_task_whose_turn_has_not_come_says_so_and_is_not_stuck() -> Result<()>
     let why: Value = world.value(last, run).await?;
     assert_eq!(
         why["why"],
-        "It waits for its turn: of the 3 tasks of each, 1 at most are to be had at once."
+        "Waiting for its turn: of the 3 tasks of each, at most 1 can run at once."
     );
     let movers = why["movers"].as_array().context("movers")?;
     assert_eq!((movers.len(), &movers[0]["kind"]), (1, &json!("task")));

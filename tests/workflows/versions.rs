@@ -21,7 +21,7 @@ async fn a_mistake_is_refused_by_its_place() -> Result<()> {
                 template("a", json!({"depends_on": ["b"]})),
                 template("b", json!({"depends_on": ["a"]}))
             ]),
-            "templates.b.depends_on must not form a circle: b → a",
+            "templates.b.depends_on must not form a cycle: b → a",
         ),
         (
             json!([template("a", json!({"service": "nobody"}))]),
@@ -40,7 +40,7 @@ async fn a_mistake_is_refused_by_its_place() -> Result<()> {
         ),
         (
             json!([template("a", json!({"condition": "1 +"}))]),
-            "templates.a.condition is no expression: ",
+            "templates.a.condition is not a valid expression: ",
         ),
         (
             json!([
@@ -50,7 +50,7 @@ async fn a_mistake_is_refused_by_its_place() -> Result<()> {
                     json!({"depends_on": ["a"], "condition": "tasks.a.result.approved"})
                 )
             ]),
-            "templates.b.condition may give something else than true or false",
+            "templates.b.condition might not evaluate to true or false",
         ),
     ] {
         let refused = refusal(world.apply(definition(templates)).await);

@@ -149,7 +149,7 @@ class Ledger(StandIn):
         hold = self._hold_of(request)
         more = _cost(request.body["more_usd"], request.body["usage"])
         if hold.status != "HELD":
-            return problem_of(402, "hold_over", reason="the hold is over: reserve again")
+            return problem_of(402, "hold_over", reason="the hold has ended: reserve again")
         if more > self._room():
             return self._refusal(more)
         hold.amount += more

@@ -37,7 +37,7 @@ impl Holder {
 pub enum KeyError {
     #[error("api key does not have the form dva_<key id>_<secret>_<checksum>, or dvs_ and so on")]
     Malformed,
-    #[error("api key has a wrong checksum: it was mistyped or cut")]
+    #[error("api key has a wrong checksum: it was mistyped or truncated")]
     WrongChecksum,
 }
 

@@ -50,9 +50,9 @@ impl Reason {
                 format!("price unknown: the service has no price for unit {unit}")
             }
             Reason::TooMuchHeld(BudgetScope::Service) => {
-                "more than an agent may have set aside of the service".to_owned()
+                "the amount exceeds the per-agent share of the service budget".to_owned()
             }
-            Reason::TooMuchHeld(_) => "the agent has too much set aside already".to_owned(),
+            Reason::TooMuchHeld(_) => "the agent has too much reserved already".to_owned(),
         }
     }
 

@@ -30,7 +30,7 @@ pub enum CronError {
     TooLong,
     #[error("must have five fields: minute, hour, day of the month, month, weekday")]
     Fields,
-    #[error("has a {field} that makes no sense: {text}")]
+    #[error("has an invalid {field}: {text}")]
     Field { field: &'static str, text: String },
     #[error("names a day that never comes")]
     Never,
@@ -297,10 +297,10 @@ mod tests {
                 "* * * *",
                 "must have five fields: minute, hour, day of the month, month, weekday",
             ),
-            ("60 * * * *", "has a minute that makes no sense: 60"),
-            ("* * * * mon-", "has a weekday that makes no sense: mon-"),
-            ("*/0 * * * *", "has a minute that makes no sense: */0"),
-            ("5-1 * * * *", "has a minute that makes no sense: 5-1"),
+            ("60 * * * *", "has an invalid minute: 60"),
+            ("* * * * mon-", "has an invalid weekday: mon-"),
+            ("*/0 * * * *", "has an invalid minute: */0"),
+            ("5-1 * * * *", "has an invalid minute: 5-1"),
             ("0 0 30 2 *", "names a day that never comes"),
             (
                 &"0,".repeat(100_000),

@@ -28,7 +28,7 @@ pub fn check(sandbox_id: Uuid) -> Result<(), Error> {
     match found {
         Some(true) => Ok(()),
         _ => Err(Error::Forbidden(
-            "the sandbox that the token was made for is over",
+            "the sandbox that the token was issued for has ended",
         )),
     }
 }

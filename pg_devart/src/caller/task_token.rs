@@ -37,7 +37,7 @@ pub fn check(agent_id: Uuid, lease: &TaskLease) -> Result<(), Error> {
     match found {
         Some(true) => Ok(()),
         _ => Err(Error::Forbidden(
-            "the lease that the token was made for is over",
+            "the lease that the token was issued for has ended",
         )),
     }
 }

@@ -118,8 +118,8 @@ pub fn no_estimate(service_id: Uuid, remaining: Option<Decimal>, prices: Option<
         "hold_id": null,
         "service_id": null,
         "delegated_from": null,
-        "reason": "no estimate: give estimate_usd or usage; the service has no floor, and such calls \
-                   no history",
+        "reason": "no estimate: give estimate_usd or usage; the service has no minimum estimate \
+         and no history of such calls",
         "code": "no_estimate",
         "scope": "service",
         "scope_id": id(Some(service_id)),

@@ -168,7 +168,8 @@ fn check_owner(payer: &Payer, acting: Acting) -> Result<Option<Uuid>, Error> {
 }
 
 fn of_sandbox() -> Error {
-    let problem = "names what is set aside for a sandbox: only its end or suspension settles that";
+    let problem =
+        "names the hold of a sandbox, which is settled only when the sandbox ends or is suspended";
     Error::wrong_state("hold_id", problem)
 }
 

@@ -21,8 +21,8 @@ pub fn check(field: &'static str, beyond: Decimal) -> Result<(), Error> {
         true => Ok(()),
         false => Err(Error::invalid(
             field,
-            "must not come to more than a million US dollars beyond what was set aside for it: \
-             reserve first, or have people correct the charge",
+            "must not exceed the reserved amount by more than a million US dollars: reserve \
+             first, or ask an admin to correct the charge",
         )),
     }
 }

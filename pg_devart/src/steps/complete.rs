@@ -132,7 +132,7 @@ fn check_result(result: &RawJsonb) -> Result<(), Error> {
         .map_err(|problem| match problem {
             JsonProblem::TooLong(_) => Error::invalid(
                 "result",
-                "must not be longer than 1 MiB: keep it elsewhere, and save where",
+                "must not be longer than 1 MiB: store it elsewhere and save a reference to it",
             ),
             _ => Error::invalid("result", problem.to_string()),
         })

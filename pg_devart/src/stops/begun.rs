@@ -83,7 +83,7 @@ fn check() {
 fn refuse_to_prepare() {
     if !BEGUN.with_borrow(Vec::is_empty) {
         transaction::refuse_prepare(
-            "a transaction that takes tasks or sets money aside cannot be prepared",
+            "a transaction that claims tasks or reserves money cannot be prepared",
         );
     }
 }

@@ -54,7 +54,7 @@ pub fn hand_out(session: &Session, task: &Claimed, agent_id: Uuid, may_wait: boo
 fn why(task_id: Uuid, failure: &Failure) -> String {
     log!("task {task_id} cannot be handed out: {}", failure.message);
     let code = &failure.sqlstate;
-    format!("its money cannot be set aside (SQLSTATE {code}; the log says more)")
+    format!("its estimated cost cannot be reserved (SQLSTATE {code}; the log says more)")
 }
 
 fn set_aside(session: &Session, task_id: Uuid, why: &str) {

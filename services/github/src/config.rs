@@ -103,14 +103,14 @@ impl Config {
                 require_token("GITHUB_BRIDGE_TOKEN", token.expose_secret(), url)?;
                 Ok(Some((Identity::Token, AuthState::AccessToken { token })))
             }
-            ("", Some(_), _) => bail!("GITHUB_APP_ID must say whose GITHUB_APP_PRIVATE_KEY it is"),
+            ("", Some(_), _) => bail!("GITHUB_APP_ID must be set when GITHUB_APP_PRIVATE_KEY is"),
             (_, None, _) => bail!("GITHUB_APP_PRIVATE_KEY must be set when GITHUB_APP_ID is"),
             (id, Some(key), _) => {
                 let id = id
                     .parse()
                     .context("GITHUB_APP_ID must be the App's number")?;
                 let app = app(id, key.expose_secret());
-                let app = app.context("GITHUB_APP_PRIVATE_KEY is no private key of an App")?;
+                let app = app.context("GITHUB_APP_PRIVATE_KEY is not a GitHub App private key")?;
                 Ok(Some((Identity::App(id), AuthState::App(app))))
             }
         }
@@ -154,7 +154,7 @@ fn private_key(text: &str) -> anyhow::Result<EncodingKey> {
             .map_err(|_| anyhow!("it is neither PEM nor base64"))?,
     };
     match is_pem(&bytes) {
-        true => EncodingKey::from_rsa_pem(&bytes).map_err(|_| anyhow!("it is no RSA key")),
+        true => EncodingKey::from_rsa_pem(&bytes).map_err(|_| anyhow!("it is not an RSA key")),
         false => Ok(EncodingKey::from_rsa_der(&bytes)),
     }
 }

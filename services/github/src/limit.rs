@@ -45,7 +45,7 @@ impl Limit {
         match left.filter(|it| !it.is_zero()) {
             None => Ok(()),
             Some(left) => Err(Refusal {
-                words: "GitHub wants to be left alone until its limit ends".to_owned(),
+                words: "rate-limited by GitHub; waiting until the limit resets".to_owned(),
                 kind: Kind::Limited(Some(left)),
             }),
         }

@@ -5,7 +5,7 @@ use crate::fence::{Fence, fences};
 /// In characters for a comment or a review, in bytes for the summary of a check.
 pub const LONGEST: usize = 65_535;
 
-const NOTE: &str = "*(The rest is left out: GitHub takes no longer text.)*";
+const NOTE: &str = "*(Truncated: the text exceeds the GitHub length limit.)*";
 
 /// A word, a link or code that has more bytes may be cut.
 const LONGEST_WORD: usize = 2000;

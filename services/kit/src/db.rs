@@ -70,8 +70,8 @@ pub fn listen_options(
         (Some(direct), _) => direct_options(direct, application, args),
         (None, Pooler::None) => direct_options(url, application, args),
         (None, Pooler::Transaction) => Err(sqlx::Error::Configuration(
-            "DATABASE_POOLER=transaction needs DATABASE_DIRECT_URL, past the pooler: \
-             nobody is woken through one"
+            "DATABASE_POOLER=transaction needs DATABASE_DIRECT_URL, which bypasses the pooler: \
+             LISTEN does not work through one"
                 .into(),
         )),
     }

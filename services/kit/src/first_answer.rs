@@ -56,7 +56,7 @@ impl OtherSchema {
         let missing = MIGRATIONS.iter().rev().find(|name| !is_applied(name));
         Self::Older {
             found: newest.map_or_else(
-                || "none, or one of long ago".to_owned(),
+                || "none, or a very old one".to_owned(),
                 |name| format!("that of {name}"),
             ),
             needed: missing.copied().unwrap_or_default(),

@@ -68,7 +68,7 @@ impl HttpClient {
     /// When an address cannot be used, or this machine trusts no authority for HTTPS. The
     /// addresses are not repeated.
     pub fn new(base: &str, options: HttpOptions) -> anyhow::Result<Self> {
-        let base: Url = base.parse().context("it is no URL")?;
+        let base: Url = base.parse().context("it is not a URL")?;
         let is_https = base.scheme() == "https";
         ensure!(
             is_https || base.scheme() == "http",

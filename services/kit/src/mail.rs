@@ -41,7 +41,7 @@ pub struct Mailer {
 
 /// Why a mail was not taken.
 #[derive(Debug, thiserror::Error)]
-#[error("the mail server did not take it: {reason}")]
+#[error("the SMTP server rejected the email: {reason}")]
 pub struct MailError {
     reason: String,
     /// Whether it will not take it later, either: the letter is at fault, or its address.
@@ -62,11 +62,11 @@ impl Mailer {
         install_ring();
         // What would be said of it could repeat it.
         let transport = AsyncSmtpTransport::<Tokio1Executor>::from_url(url).ok();
-        let transport = transport.context("SMTP_URL is no address of a mail server")?;
+        let transport = transport.context("SMTP_URL is not a valid SMTP URL")?;
         let from = args.mail_from.parse();
         Ok(Some(Self {
             transport: transport.timeout(Some(PATIENCE)).build(),
-            from: from.context("MAIL_FROM must be as: devart <devart@example.org>")?,
+            from: from.context("MAIL_FROM must look like: devart <devart@example.org>")?,
         }))
     }
 

@@ -21,7 +21,7 @@ pub fn on_signal() -> anyhow::Result<CancellationToken> {
         // First of all: a log pipe that nobody reads any more must not keep the process from
         // stopping.
         stop.cancel();
-        tracing::info!("stopping: nothing new is begun, what is under way is finished");
+        tracing::info!("stopping: finishing work in flight, accepting no new work");
     });
     Ok(token)
 }

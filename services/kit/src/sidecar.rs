@@ -76,7 +76,7 @@ impl Sidecar {
         let options = db::connect_options(url, application, &args.pool)
             .context("BRIDGE_DATABASE_URL is not a database URL that can be used")?;
         let listening = db::listen_options(url, application, &args.pool).context(
-            "DATABASE_DIRECT_URL, or BRIDGE_DATABASE_URL without it, cannot be listened over",
+            "DATABASE_DIRECT_URL, or BRIDGE_DATABASE_URL without it, cannot be used for LISTEN",
         )?;
         Ok(Self {
             database: Database::open(options, listening, &args.pool, &shutdown),

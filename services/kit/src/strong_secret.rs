@@ -51,7 +51,8 @@ const OPENS: Purpose = Purpose {
 
 const OPENS_ELSEWHERE: Purpose = Purpose {
     fewest_bytes: 16,
-    remedy: "nobody gives out such; copy it again, or leave it out if none is asked for",
+    remedy: "this does not look like a real credential; copy it again, or unset it if none is \
+        needed",
 };
 
 /// As long as those of people ([`crate::password`]): its server sees who tries many.
@@ -130,7 +131,7 @@ fn judge(what: &str, secret: &str, purpose: &Purpose) -> anyhow::Result<()> {
     let letters = letters_and_digits(secret);
     let is_published = PUBLISHED.iter().any(|known| letters.contains(known));
     if is_published || DEFAULT_PASSWORDS.contains(&letters.as_str()) {
-        bail!("{what} is known from manuals and examples: {remedy}");
+        bail!("{what} is a well-known example value: {remedy}");
     }
     ensure!(
         !repeats_itself(secret.trim().as_bytes()),

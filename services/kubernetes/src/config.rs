@@ -75,13 +75,14 @@ impl Config {
     pub async fn login(&self) -> anyhow::Result<kube::Config> {
         let path = self.kubernetes_config.trim();
         if path.is_empty() {
-            return kube::Config::incluster()
-                .context("KUBERNETES_CONFIG must name a kubeconfig: this is no pod of a cluster");
+            return kube::Config::incluster().context(
+                "KUBERNETES_CONFIG must name a kubeconfig: the bridge is not running in a cluster",
+            );
         }
         std::fs::File::open(path)
             .with_context(|| format!("KUBERNETES_CONFIG: {path} cannot be read"))?;
         let file = Kubeconfig::read_from(path)
-            .map_err(|_| anyhow!("KUBERNETES_CONFIG: {path} is no kubeconfig"))?;
+            .map_err(|_| anyhow!("KUBERNETES_CONFIG: {path} is not a kubeconfig"))?;
         let options = KubeConfigOptions {
             context: given(&self.kubernetes_context).map(str::to_owned),
             ..KubeConfigOptions::default()

@@ -94,7 +94,8 @@ async fn begin<'a>(
         .max_stderr_buf_size(BUFFER);
     let process = pods.exec(&id.to_string(), command, &wanted).await;
     let running = attach(process.map_err(in_words)?);
-    running.ok_or_else(|| RunnerError::Later("the cluster gave no way to the command".to_owned()))
+    running
+        .ok_or_else(|| RunnerError::Later("the cluster opened no stream to the command".to_owned()))
 }
 
 fn attach(mut process: AttachedProcess) -> Option<Running> {
@@ -109,7 +110,7 @@ fn attach(mut process: AttachedProcess) -> Option<Running> {
     }));
     let exit = async move {
         let status = carrying.await.ok().flatten();
-        let broken = || RunnerError::Later("the way to the command broke".to_owned());
+        let broken = || RunnerError::Later("the stream to the command was interrupted".to_owned());
         exit_code(status.ok_or_else(broken)?)
     };
     Some(Running {

@@ -318,10 +318,10 @@ impl Found {
                     .to_owned()
             }
             Enforcement::Untried => {
-                "Nobody has tried whether this cluster enforces network policies".to_owned()
+                "It has not been tested whether this cluster enforces network policies".to_owned()
             }
             Enforcement::Unclear(reason) => {
-                format!("Nobody knows whether this cluster enforces network policies: {reason}")
+                format!("It is unknown whether this cluster enforces network policies: {reason}")
             }
         }
     }
@@ -338,7 +338,7 @@ mod tests {
             ..Found::default()
         };
         let untried = found(Enforcement::Untried).enforced();
-        assert!(untried.contains("Nobody has tried"), "{untried}");
+        assert!(untried.contains("It has not been tested"), "{untried}");
         let unclear = found(Enforcement::Unclear("why".to_owned())).enforced();
         assert!(
             unclear.ends_with("enforces network policies: why"),

@@ -212,9 +212,9 @@ fn why_failed(status: &PodStatus, container: Option<&ContainerStateTerminated>) 
     let reason = status.reason.as_deref();
     match reason.or(container.and_then(|it| it.reason.as_deref())) {
         Some("DeadlineExceeded") => {
-            "it was as old as a pod may become (KUBERNETES_LONGEST_LIFE_SECONDS)".to_owned()
+            "it reached the maximum pod lifetime (KUBERNETES_LONGEST_LIFE_SECONDS)".to_owned()
         }
-        Some("OOMKilled") => "it used more memory than it may".to_owned(),
+        Some("OOMKilled") => "it exceeded its memory limit".to_owned(),
         Some("Evicted") => with("its node had no room for it any more", message),
         Some("StartError" | "ContainerCannotRun") => {
             with("its image cannot run sh, which sandboxes need", message)
@@ -472,7 +472,7 @@ mod tests {
             let terminated = json!({"exitCode": 137, "reason": reason, "message": message});
             told(container("Failed", json!({"terminated": terminated}))).1
         };
-        assert_eq!(ended("OOMKilled", ""), "it used more memory than it may");
+        assert_eq!(ended("OOMKilled", ""), "it exceeded its memory limit");
         assert!(ended("Error", "").contains("exit code 137"));
         let message = "exec: \"sh\": executable file not found in $PATH";
         assert!(ended("StartError", message).ends_with(message));

@@ -239,7 +239,7 @@ impl Kubernetes {
     async fn end_earlier(&self, pod: &SeenPod, desired: &Desired) -> Result<Observed, RunnerError> {
         self.end(desired.id, pod, desired.grace()).await?;
         let waits = Observed::new(desired.id, Phase::Provisioning);
-        Ok(waits.because("its pod of before is still ending"))
+        Ok(waits.because("its previous pod is still terminating"))
     }
 
     /// A keeper has made no pod so far. One of an earlier life never shall.

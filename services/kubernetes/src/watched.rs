@@ -144,7 +144,7 @@ impl<T: Clone> Watched<T> {
             return;
         }
         let (plural, words) = (K::plural(&()), in_words(error).to_string());
-        tracing::warn!("cannot follow the {plural} of the cluster: {words}");
+        tracing::warn!("cannot watch the {plural} of the cluster: {words}");
         self.hearing.send_replace(Hearing::Lost(words));
     }
 

@@ -69,7 +69,7 @@ impl Embeddings {
                     *self.lock_trouble() = None;
                 }
                 Claimed::Refused { refused } => {
-                    let reason = format!("embedding waits for money: {refused}");
+                    let reason = format!("embedding is waiting for budget: {refused}");
                     self.note(reason, Duration::ZERO);
                     break;
                 }

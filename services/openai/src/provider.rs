@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 const LONG_PAUSE: Duration = Duration::from_secs(300);
 
 /// Of a text for which something else came.
-const NO_VECTOR: &str = "the provider answered with a vector that is none";
+const NO_VECTOR: &str = "the provider returned an invalid vector";
 
 /// The longest silence that a provider may ask for.
 const LONGEST_PAUSE: Duration = Duration::from_secs(86_400);
@@ -318,12 +318,12 @@ fn vectors(body: &[u8], inputs: &[Input]) -> Answer {
         tokens: Tokens::Unknown,
     };
     let Ok(mut reply) = serde_json::from_slice::<Reply>(body) else {
-        return failed("the provider answered with something else than vectors".to_owned());
+        return failed("the provider returned no vectors".to_owned());
     };
     reply.data.sort_by_key(|datum| datum.index);
     let indexes = reply.data.iter().map(|datum| datum.index);
     if !indexes.eq(0..inputs.len()) {
-        return failed("the provider answered with vectors of other texts".to_owned());
+        return failed("the provider returned vectors that do not match the inputs".to_owned());
     }
     let tokens = reply.usage.as_ref().and_then(|usage| usage.total_tokens);
     let tokens = Tokens::Counted(counted(tokens, inputs));

@@ -170,7 +170,7 @@ fn say_why_not(broker: &Broker, error: &lapin::Error) {
     SAID.call_once(|| {
         tracing::info!(
             reason,
-            "RabbitMQ does not tell of deleted queues ({reason}): they come back when lanes and \
+            "RabbitMQ does not report deleted queues ({reason}): they come back when lanes and \
              queues are next compared"
         );
     });

@@ -36,7 +36,7 @@ async fn read_frame(stream: &mut (impl AsyncRead + Unpin)) -> anyhow::Result<Vec
     stream.read_exact(&mut head).await?;
     ensure!(
         head[..3] == METHOD_FRAME,
-        "the other side is no AMQP broker"
+        "the server is not an AMQP broker"
     );
     let size = u32::from_be_bytes([head[3], head[4], head[5], head[6]]) as usize;
     ensure!(size <= LONGEST_GREETING, "the greeting is too long");

@@ -193,7 +193,7 @@ impl OutboxHandler for TaskMessages {
         let trouble = match self.broker.borrow().as_ref() {
             Some(broker) if broker.is_lost() => "the connection to RabbitMQ was lost",
             Some(broker) if broker.is_blocked() => {
-                "RabbitMQ takes no messages: it is short of memory or disk space"
+                "RabbitMQ is blocking publishers: it is short of memory or disk space"
             }
             Some(broker) => {
                 let error = broker.lane_error()?;

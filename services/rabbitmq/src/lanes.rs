@@ -333,7 +333,7 @@ impl Lanes {
             Ok(0) => {}
             Ok(count) => tracing::info!(
                 count,
-                "invited to {count} waiting tasks of {} lanes again",
+                "republished notifications for {count} waiting tasks of {} lanes",
                 lanes.len()
             ),
             Err(error) => {

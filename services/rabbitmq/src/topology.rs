@@ -149,7 +149,7 @@ impl Topology {
         let queue = route.queue();
         tracing::warn!(
             queue,
-            "recreating the queue {queue}, since it takes nothing"
+            "recreating the queue {queue}, which rejects messages"
         );
         metrics::counter!("devart_rabbitmq_queues_replaced_total").increment(1);
         let channel = looking.take().await?;

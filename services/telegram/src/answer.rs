@@ -122,19 +122,23 @@ impl Answer {
         match self {
             Self::Stop(stopped) => stopped
                 .described(text.plain("⛔ "))
-                .plain("\nwhat is in hand may end; nothing else begins. /resume lets it go on"),
+                .plain("\nrunning tasks may finish; no new work starts. Send /resume to continue"),
             Self::Pause(stopped) => stopped.described(text.plain("⛔ paused: ")),
             Self::Resume(resumed) => resumed.text(),
             Self::Status(standing) => standing.text(),
-            Self::Inbox(Inbox { sent: 0, .. }) => text.plain("no approval waits"),
+            Self::Inbox(Inbox { sent: 0, .. }) => text.plain("no pending approvals"),
             Self::Inbox(inbox) => {
-                let more = if inbox.before.is_some() { ", the newest" } else { "" };
-                text.plain(format!("approvals that wait: {}{more}", inbox.sent))
+                let more = if inbox.before.is_some() {
+                    ", the newest"
+                } else {
+                    ""
+                };
+                text.plain(format!("pending approvals: {}{more}", inbox.sent))
             }
             Self::Decide(vote) => text.plain(vote.words()),
             Self::Link(true) => text.plain("✅ linked. /help says what you can do"),
             Self::Link(false) => text.plain(
-                "that is no code, or no more: each counts once, for ten minutes. Ask devart for another",
+                "invalid or expired code. A code works once, for ten minutes; request a new one",
             ),
             Self::Unlink {} => text.plain("not linked any more"),
             Self::Help(topic) => text.plain(usage::of(topic.about.as_deref())),
@@ -185,11 +189,11 @@ impl Resumed {
         let text = match (self.resumed, &self.ended) {
             (false, _) => text.plain("that was not stopped"),
             (true, Some(ended)) if ended.scope != StopScope::All => {
-                ended.described(text.plain("▶️ it goes on: "))
+                ended.described(text.plain("▶️ resumed: "))
             }
-            (true, None) => text.plain("▶️ it goes on"),
+            (true, None) => text.plain("▶️ resumed"),
             (true, Some(ended)) => {
-                let text = text.plain("▶️ everything goes on");
+                let text = text.plain("▶️ everything resumed");
                 match &ended.reason {
                     Some(reason) => {
                         let reason = one_line(reason, LONGEST_LISTED);
@@ -218,11 +222,11 @@ impl Standing {
         };
         let text = match self.services.is_empty() {
             true => text,
-            false => self.list_services(text.plain("\nservices that pay for nothing now:")),
+            false => self.list_services(text.plain("\nunavailable services:")),
         };
         match self.approvals {
             0 => text,
-            waiting => text.plain(format!("\napprovals that wait: {waiting} (/inbox)")),
+            waiting => text.plain(format!("\npending approvals: {waiting} (/inbox)")),
         }
     }
 
@@ -239,7 +243,7 @@ impl Standing {
                 .plain("\n• ")
                 .bold(&one_line(&service.name, LONGEST_LISTED));
             match service.deferred_until {
-                Some(at) => text.plain(format!(": put off until {} UTC", minute(at))),
+                Some(at) => text.plain(format!(": rate-limited until {} UTC", minute(at))),
                 None => text.plain(": its budget is spent"),
             }
         });
@@ -250,7 +254,7 @@ impl Standing {
 impl Vote {
     fn words(&self) -> String {
         match (self.decision.as_str(), self.status.as_str()) {
-            ("delegate", _) => "your vote is theirs now; they are asked".to_owned(),
+            ("delegate", _) => "your vote is delegated; the new approver is notified".to_owned(),
             ("revise", _) => "✏️ sent back".to_owned(),
             (_, "APPROVED") => "✅ approved".to_owned(),
             (_, "REJECTED") => "❌ rejected".to_owned(),
@@ -290,7 +294,7 @@ mod tests {
         let calm = answer("status", standing);
         assert_eq!(
             calm.text().to_string(),
-            "▶️ nothing is stopped or paused\napprovals that wait: 2 (/inbox)"
+            "▶️ nothing is stopped or paused\npending approvals: 2 (/inbox)"
         );
         assert_eq!(calm.message().buttons[0][0].data, "stop");
         let stop = json!({"scope": "all", "scope_id": null, "name": null, "reason": "a_b"});
@@ -302,8 +306,8 @@ mod tests {
         assert_eq!(
             stopped.text().to_string(),
             "⛔ stopped and paused:\n• everything is stopped: a_b\n\
-             services that pay for nothing now:\n• gpt: its budget is spent\n\
-             • local: put off until 2026-01-01 00:00 UTC"
+             unavailable services:\n• gpt: its budget is spent\n\
+             • local: rate-limited until 2026-01-01 00:00 UTC"
         );
         assert!(stopped.message().buttons.is_empty());
     }
@@ -320,12 +324,9 @@ mod tests {
         };
         assert_eq!(
             resumed(true, all, json!([agent])),
-            "▶️ everything goes on, which was stopped for: why\nstill stopped:\n• agent coder"
+            "▶️ everything resumed, which was stopped for: why\nstill stopped:\n• agent coder"
         );
-        assert_eq!(
-            resumed(true, agent, json!([])),
-            "▶️ it goes on: agent coder"
-        );
+        assert_eq!(resumed(true, agent, json!([])), "▶️ resumed: agent coder");
         let none = resumed(false, Value::Null, json!([]));
         assert_eq!(none, "that was not stopped");
     }
@@ -336,16 +337,16 @@ mod tests {
         for (command, did, expected) in [
             ("decide", vote, "your vote counts: 1 of 2"),
             ("link", json!(true), "✅ linked"),
-            ("link", json!(false), "that is no code"),
+            ("link", json!(false), "invalid or expired code"),
             ("unlink", json!({}), "not linked any more"),
             ("failed", json!({}), "❌ that did not work"),
-            ("hint", Value::Null, "I do not know you"),
+            ("hint", Value::Null, "Your Telegram account is not linked"),
             ("help", json!({}), "/status"),
             ("help", json!({"about": "pause"}), "/pause"),
             (
                 "inbox",
                 json!({"sent": 0, "before": null}),
-                "no approval waits",
+                "no pending approvals",
             ),
             (
                 "refused",

@@ -103,7 +103,8 @@ impl Config {
             token
                 .chars()
                 .all(|it| it.is_ascii_alphanumeric() || ":_-".contains(it)),
-            "TELEGRAM_BOT_TOKEN is no bot's token: it has other characters than letters, digits, : _ and -"
+            "TELEGRAM_BOT_TOKEN is not a bot token: it has characters other than letters, digits, \
+             : _ and -"
         );
         let chats = comma_separated(&self.telegram_chat_id);
         ensure!(
@@ -133,7 +134,7 @@ impl Config {
                 let url = self.telegram_webhook_url.trim();
                 ensure!(
                     url.starts_with("https://") || url.starts_with("http://"),
-                    "TELEGRAM_WEBHOOK_URL must be an address for HTTPS when TELEGRAM_UPDATES is webhook"
+                    "TELEGRAM_WEBHOOK_URL must be an HTTPS URL when TELEGRAM_UPDATES is webhook"
                 );
                 Updates::Webhook(url.to_owned())
             }

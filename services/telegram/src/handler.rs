@@ -86,10 +86,13 @@ fn log(id: i64, news: &News) {
     match news {
         News::Alert(alert) => {
             let line = wording::of(alert).to_string().replace('\n', "; ");
-            tracing::info!(id, "alert {id}, which nobody is sent: {line}");
+            tracing::info!(id, "alert {id}, not sent to any chat: {line}");
         }
         News::Question { approval_id, .. } => {
-            tracing::info!(id, "approval {approval_id} waits, which nobody is told");
+            tracing::info!(
+                id,
+                "approval {approval_id} is pending, not sent to any chat"
+            );
         }
         News::QuestionChanged { .. } | News::Answer { .. } => {}
     }
@@ -206,7 +209,7 @@ impl Way {
 fn to_a_person(outcome: Result<(), HandlerError>) -> Result<(), HandlerError> {
     match outcome {
         Err(HandlerError::Permanent(why)) => {
-            tracing::info!("somebody is not answered: {why}");
+            tracing::info!("could not reply to a user: {why}");
             Ok(())
         }
         outcome => outcome,

@@ -94,7 +94,7 @@ impl Question {
         };
         let text = text.plain(self.how_to_decide());
         match self.has_more {
-            true => text.plain("\nmore approvals wait than are shown here: send me /inbox"),
+            true => text.plain("\nmore approvals are pending: send me /inbox"),
             false => text,
         }
     }
@@ -123,13 +123,13 @@ impl Question {
     fn how_to_decide(&self) -> &'static str {
         match (self.is_open, self.is_whole, &self.action) {
             (false, _, _) | (true, true, None) => "",
-            (true, true, Some(_)) => "\nno? answer this message with /reject WHY or /revise WHAT",
+            (true, true, Some(_)) => "\nto decline, reply with /reject WHY or /revise WHAT",
             (true, false, None) => {
-                "\nthis does not show all of it as it is: see it with devart inbox, and approve there"
+                "\nthe request is not shown in full: review and approve it with devart inbox"
             }
             (true, false, Some(_)) => {
-                "\nthis does not show all of it as it is: see it with devart inbox, and approve \
-                 there; or answer this message with /reject WHY or /revise WHAT"
+                "\nthe request is not shown in full: review and approve it with devart inbox; or \
+                 reply with /reject WHY or /revise WHAT"
             }
         }
     }
@@ -137,10 +137,10 @@ impl Question {
     fn headline(&self) -> Text {
         let (sign, words) = match self.subject.as_str() {
             "task" => ("❓ ", "May this task run?"),
-            "budget" => ("💰 ", "May this task get money?"),
-            "grant" => ("🔁 ", "May this be done without asking again?"),
-            "item" => ("📦 ", "May everybody here install this?"),
-            _ => ("❓ ", "May this be done?"),
+            "budget" => ("💰 ", "Approve a budget increase for this task?"),
+            "grant" => ("🔁 ", "Approve such actions from now on?"),
+            "item" => ("📦 ", "Allow all users to install this?"),
+            _ => ("❓ ", "Approve this action?"),
         };
         let sign = match self.status {
             Status::Pending => sign,
@@ -150,7 +150,7 @@ impl Question {
         };
         let text = Text::default().plain(sign).plain(words).plain("\n");
         match self.is_from_outside {
-            true => text.plain("⚠️ from outside: strangers may have written this\n"),
+            true => text.plain("⚠️ untrusted input: read with care\n"),
             false => text,
         }
     }
@@ -194,17 +194,13 @@ impl Question {
                 let (votes, quorum) = (self.votes, self.quorum);
                 text.plain(format!("{votes} of {quorum} votes{until}"))
             }
-            Status::Approved if self.is_own_request => {
-                self.by_whom(text.plain("approved, as their own request, by"))
-            }
+            Status::Approved if self.is_own_request => self.by_whom(text.plain("self-approved by")),
             Status::Approved => self.by_whom(text.plain("approved by")),
             Status::Rejected if self.decision.as_deref() == Some("revise") => {
                 self.by_whom(text.plain("sent back by"))
             }
             Status::Rejected => self.by_whom(text.plain("rejected by")),
-            Status::Expired => {
-                text.plain("not asked any more: decided otherwise, changed, or late")
-            }
+            Status::Expired => text.plain("closed: decided elsewhere, changed or expired"),
         }
     }
 
@@ -266,8 +262,7 @@ mod tests {
         let text = question(json!({"is_from_outside": true}))
             .text()
             .to_string();
-        let start =
-            "❓ May this task run?\n⚠️ from outside: strangers may have written this\ndelete ";
+        let start = "❓ May this task run?\n⚠️ untrusted input: read with care\ndelete ";
         assert!(text.starts_with(start), "{text}");
     }
 
@@ -304,7 +299,7 @@ mod tests {
         cut.is_whole = false;
         assert!(cut.buttons().is_empty());
         let text = cut.text().to_string();
-        assert!(text.contains("does not show all of it"), "{text}");
+        assert!(text.contains("is not shown in full"), "{text}");
     }
 
     #[test]
@@ -315,7 +310,10 @@ mod tests {
         assert_eq!(buttons[0][0].text, "❌ Reject: not needed");
         let text = cut.text().to_string();
         assert!(text.contains("\nfor agents with shell, git\n"), "{text}");
-        assert!(text.ends_with("devart inbox, and approve there"), "{text}");
+        assert!(
+            text.ends_with("review and approve it with devart inbox"),
+            "{text}"
+        );
     }
 
     #[test]
@@ -333,10 +331,7 @@ mod tests {
             "status": "APPROVED", "is_open": false, "is_own_request": true,
         }));
         let text = own.text().to_string();
-        assert!(
-            text.ends_with("approved, as their own request, by"),
-            "{text}"
-        );
+        assert!(text.ends_with("self-approved by"), "{text}");
     }
 
     #[test]

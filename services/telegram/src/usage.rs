@@ -1,23 +1,24 @@
 //! What people can tell the bot.
 
 /// To people who are not linked.
-pub const HOW_TO_LINK: &str = "I do not know you: let devart give you a code (POST /api/me/telegram-link, \
-     or devart telegram link EMAIL), and send me /link CODE in private";
+pub const HOW_TO_LINK: &str = "Your Telegram account is not linked. Get a code \
+     (POST /api/me/telegram-link, or devart telegram link EMAIL), \
+     and send me /link CODE in private";
 
 /// Commands, and what comes behind them.
 const COMMANDS: [(&str, &str, &str); 8] = [
-    ("status", "", "what is stopped, put off and suspended"),
-    ("stop", " REASON", "nothing begins any more"),
-    ("resume", "", "lets everything go on"),
+    ("status", "", "show stops, pauses and unavailable services"),
+    ("stop", " REASON", "stop all new work"),
+    ("resume", "", "resume everything"),
     (
         "pause",
         " agent|service|run|task ID [REASON]",
-        "stops only that",
+        "pause one agent, service, run or task",
     ),
-    ("resume", " agent|service|run|task ID", "lets it go on"),
-    ("inbox", "", "approvals that wait, with buttons"),
-    ("link", " CODE", "who you are for devart"),
-    ("unlink", "", "forget who I am"),
+    ("resume", " agent|service|run|task ID", "resume it"),
+    ("inbox", "", "list pending approvals"),
+    ("link", " CODE", "link your devart account"),
+    ("unlink", "", "unlink your account"),
 ];
 
 /// How a command is used, or all of them.
@@ -34,7 +35,7 @@ mod tests {
 
     #[test]
     fn a_command_is_explained_alone_or_with_all_others() {
-        assert_eq!(of(Some("stop")), "/stop REASON: nothing begins any more");
+        assert_eq!(of(Some("stop")), "/stop REASON: stop all new work");
         assert_eq!(of(Some("resume")).lines().count(), 2);
         assert_eq!(of(None).lines().count(), COMMANDS.len());
     }

@@ -44,7 +44,9 @@ fn of_deferral(alert: &DeferralAlert) -> Text {
     let text = Text::default()
         .plain("⏳ ")
         .bold(&alert.service)
-        .plain(format!(" is put off since {since}, until {until} UTC\nby "))
+        .plain(format!(
+            " is rate-limited from {since} until {until} UTC\nby "
+        ))
         .code(&alert.actor);
     match &alert.reason {
         Some(reason) => text.plain("\n").excerpt(reason, LONGEST_REASON),
@@ -56,7 +58,7 @@ fn of_deferral(alert: &DeferralAlert) -> Text {
 fn titled(text: Text, title: &str, is_from_outside: bool) -> Text {
     let text = text.bold(title);
     match is_from_outside {
-        true => text.plain(" (from outside)"),
+        true => text.plain(" (untrusted input)"),
         false => text,
     }
 }
@@ -64,8 +66,8 @@ fn titled(text: Text, title: &str, is_from_outside: bool) -> Text {
 /// How many approvals wait, and for how long the oldest.
 fn of_reminder(reminder: &Reminder) -> Text {
     let count = match reminder.waiting {
-        1 => "an approval waits".to_owned(),
-        waiting => format!("{waiting} approvals wait"),
+        1 => "1 approval pending".to_owned(),
+        waiting => format!("{waiting} approvals pending"),
     };
     let text = Text::default().plain(format!(
         "⏰ {count} since {} UTC: ",
@@ -81,11 +83,11 @@ fn of_reminder(reminder: &Reminder) -> Text {
 /// Which agents are missed.
 fn of_starvation(starvation: &Starvation) -> Text {
     let since = minute(starvation.since);
-    let text = Text::default().plain(format!("🏜️ Tasks wait since {since} UTC"));
+    let text = Text::default().plain(format!("🏜️ Tasks have been queued since {since} UTC"));
     match starvation.capabilities.is_empty() {
-        true => text.plain(", and no agent is there"),
+        true => text.plain(", and no agent is online"),
         false => text
-            .plain(", and no agent is there that has ")
+            .plain(", and no online agent has ")
             .excerpt(&starvation.capabilities.join(", "), LONGEST_REASON),
     }
 }
@@ -102,7 +104,7 @@ fn of_failed_run(run: &FailedRun) -> Text {
     };
     text.plain("\nits run ")
         .code(&run.run_id.to_string())
-        .plain(" can be retried, and keeps what has succeeded")
+        .plain(" can be retried; completed tasks are kept")
 }
 
 /// Which schedule, and why.
@@ -112,7 +114,7 @@ fn of_paused_schedule(schedule: &PausedSchedule) -> Text {
         .bold(&schedule.schedule)
         .plain(" of ")
         .bold(&schedule.workflow)
-        .plain(" has paused itself\n")
+        .plain(" was paused automatically\n")
         .excerpt(&schedule.reason, LONGEST_REASON)
 }
 
@@ -132,7 +134,7 @@ fn of_outliers(outliers: &Outliers) -> Text {
         .code(&usd(outliers.usual_usd));
     match outliers.tasks {
         0 | 1 => text,
-        tasks => text.plain(format!("\nand {} more stand out", tasks - 1)),
+        tasks => text.plain(format!("\nand {} more outliers", tasks - 1)),
     }
 }
 
@@ -157,10 +159,13 @@ fn of_sandbox(alert: &SandboxAlert) -> Text {
 /// Which runner, and since when.
 fn of_silent_runner(silent: &SilentRunner) -> Text {
     Text::default()
-        .plain("❌ Who makes sandboxes (")
+        .plain("❌ The sandbox runner (")
         .plain(silent.runner.as_str())
-        .plain(format!(") is silent since {} UTC", minute(silent.since)))
-        .plain("\nnobody sees what runs there")
+        .plain(format!(
+            ") has not reported since {} UTC",
+            minute(silent.since)
+        ))
+        .plain("\nits sandboxes are not being monitored")
 }
 
 /// What was stopped, by whom, why, and what follows.
@@ -171,7 +176,7 @@ fn of_stop(alert: &StopAlert) -> Text {
         None => text,
     };
     match alert.kind {
-        StopKind::Stopped => text.plain("\nwhat is in hand may end; nothing else begins"),
+        StopKind::Stopped => text.plain("\nrunning tasks may finish; no new work starts"),
         StopKind::Resumed => text,
     }
 }
@@ -218,7 +223,7 @@ fn of_budget(alert: &BudgetAlert) -> Text {
 
 fn last_spender(text: Text, agent: Option<&str>) -> Text {
     match agent {
-        Some(name) => text.plain("\nthe last of it by ").bold(name),
+        Some(name) => text.plain("\nlast charge by ").bold(name),
         None => text,
     }
 }
@@ -272,7 +277,7 @@ fn consequence(text: Text, substitute: Option<&str>) -> Text {
             .plain("\nfrom now on ")
             .bold(name)
             .plain(" is charged instead"),
-        None => text.plain("\nthere is no substitute: what needs it waits for budget"),
+        None => text.plain("\nthere is no fallback: tasks that need it wait for budget"),
     }
 }
 
@@ -321,7 +326,7 @@ mod tests {
         let alone = json!({"kind": "service_suspended", "threshold_percent": null});
         let text = of_budget(&service(alone)).to_string();
         assert!(text.starts_with("⛔ gpt-4.1 is suspended"), "{text}");
-        assert!(text.ends_with("waits for budget"), "{text}");
+        assert!(text.ends_with("wait for budget"), "{text}");
         let helped = json!({"kind": "service_suspended", "substitute": "local"});
         let text = of_budget(&service(helped)).to_string();
         assert!(
@@ -334,7 +339,7 @@ mod tests {
     fn a_suspension_names_the_agent_whose_cost_did_it() {
         let told = json!({"kind": "service_suspended", "agent": "reviewer"});
         let text = of_budget(&service(told)).to_string();
-        assert!(text.contains("\nthe last of it by reviewer\n"), "{text}");
+        assert!(text.contains("\nlast charge by reviewer\n"), "{text}");
     }
 
     #[test]
@@ -364,7 +369,7 @@ mod tests {
             });
             of(&serde_json::from_value(alert).expect("an alert")).to_string()
         };
-        let since = "🏜️ Tasks wait since 2026-01-01 00:00 UTC, and no agent is there";
+        let since = "🏜️ Tasks have been queued since 2026-01-01 00:00 UTC, and no agent is online";
         assert_eq!(text(json!([])), since);
         assert_eq!(
             text(json!(["a.b", "c"])),
@@ -382,13 +387,14 @@ mod tests {
         assert_eq!(
             text(run),
             "❌ A run of nightly has failed\nreport failed: no disk\n\
-             its run 01890000-0000-7000-8000-000000000001 can be retried, and keeps what has succeeded"
+             its run 01890000-0000-7000-8000-000000000001 can be retried; completed tasks are kept"
         );
         let schedule = json!({
             "kind": "schedule_paused", "schedule": "at 3", "workflow": "nightly",
             "reason": "5 runs in a row have failed",
         });
-        let told = "⏸️ The schedule at 3 of nightly has paused itself\n5 runs in a row have failed";
+        let told =
+            "⏸️ The schedule at 3 of nightly was paused automatically\n5 runs in a row have failed";
         assert_eq!(text(schedule), told);
     }
 
@@ -407,7 +413,7 @@ mod tests {
         assert_eq!(text(1, Some("A review")), format!("💸 A review {cost}"));
         let three = text(3, None);
         assert!(three.starts_with("💸 01890000-"), "{three}");
-        assert!(three.ends_with("\nand 2 more stand out"), "{three}");
+        assert!(three.ends_with("\nand 2 more outliers"), "{three}");
     }
 
     fn stop(kind: &str, scope: &str, name: Option<&str>, reason: Option<&str>) -> Text {
@@ -423,7 +429,7 @@ mod tests {
         assert_eq!(
             stop("stopped", "all", None, Some("spends\u{202E}too much")).to_string(),
             "⛔ Everything is stopped\nby role:postgres\nspends too much\n\
-             what is in hand may end; nothing else begins"
+             running tasks may finish; no new work starts"
         );
         assert_eq!(
             stop("resumed", "agent", Some("coder"), None).to_string(),
@@ -444,16 +450,16 @@ mod tests {
             of(&serde_json::from_value(payload).expect("an alert")).to_string()
         };
         let one = reminder(1, Some("risky"));
-        let start = "⏰ an approval waits since 2026-01-01 00:00 UTC: risky\n";
+        let start = "⏰ 1 approval pending since 2026-01-01 00:00 UTC: risky\n";
         assert!(one.starts_with(start), "{one}");
         let outside = json!({
             "kind": "approvals_waiting", "waiting": 1, "subject": "task", "title": "risky",
             "oldest_at": "2026-01-01T00:00:00+00:00", "is_from_outside": true,
         });
         let outside = of(&serde_json::from_value(outside).expect("an alert")).to_string();
-        assert!(outside.contains(": risky (from outside)\n"), "{outside}");
+        assert!(outside.contains(": risky (untrusted input)\n"), "{outside}");
         let many = reminder(7, None);
-        assert!(many.starts_with("⏰ 7 approvals wait since "), "{many}");
+        assert!(many.starts_with("⏰ 7 approvals pending since "), "{many}");
         assert!(many.contains(": publish\n"), "{many}");
     }
 
@@ -466,7 +472,7 @@ mod tests {
         let text = of(&serde_json::from_value(payload).expect("an alert")).to_string();
         assert_eq!(
             text,
-            "⏳ model is put off since 2026-01-01 00:00, until 2026-01-01 01:00 UTC\n\
+            "⏳ model is rate-limited from 2026-01-01 00:00 until 2026-01-01 01:00 UTC\n\
              by agent:7\n429"
         );
     }
@@ -491,8 +497,8 @@ mod tests {
         });
         assert_eq!(
             told(runner),
-            "❌ Who makes sandboxes (kubernetes) is silent since 2026-01-01 00:00 UTC\n\
-             nobody sees what runs there"
+            "❌ The sandbox runner (kubernetes) has not reported since 2026-01-01 00:00 UTC\n\
+             its sandboxes are not being monitored"
         );
     }
 

@@ -96,7 +96,7 @@ begin
     if devart.my_account_id() is null or p_area = 'people' then
         raise exception 'only % may do this', p_who using errcode = '42501';
     end if;
-    raise exception 'only % may do this, and their scripts with the scope %', p_who, p_area
+    raise exception 'only % may do this, and their service accounts with the scope %', p_who, p_area
         using errcode = '42501';
 end
 $$;

@@ -73,7 +73,8 @@ returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.keeps_accounts() then
-        raise exception 'Supabase Auth keeps the accounts: do this there' using errcode = 'P0002';
+        raise exception 'accounts are managed by Supabase Auth: make this change there'
+            using errcode = 'P0002';
     end if;
 end
 $$;

@@ -18,7 +18,8 @@ begin
     perform devart_private.require_supervisor('people');
     -- The enum begins with who may do the most.
     if devart_private.is_api_caller() and devart.get_my_role() > p_role then
-        raise exception 'nobody manages an account above their own role' using errcode = '42501';
+        raise exception 'you cannot manage a service account whose role is higher than yours'
+            using errcode = '42501';
     end if;
 end
 $$;
@@ -122,10 +123,10 @@ begin
         perform devart_private.refuse_argument('role', 'must be given');
     elsif 'people' = any (v_scopes) then
         perform devart_private.refuse_argument(
-            'scopes', 'must be without people: what people decide, no script does');
+            'scopes', 'must not include people: that scope is for users, not service accounts');
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
-            'scopes', 'must be empty for a viewer, who changes nothing');
+            'scopes', 'must be empty for a viewer, which is a read-only role');
     end if;
     perform devart_private.check_length('name', create_service_account.name, 200);
     insert into devart.service_accounts as a (name, role, scopes, created_by)

@@ -11,7 +11,7 @@ begin
     perform devart_private.require_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
-            'user_id', 'names yourself: another admin can do this', '55000');
+            'user_id', 'names your own account: ask another admin to do this', '55000');
     end if;
 end
 $$;
@@ -32,7 +32,7 @@ begin
     where a.id = p_user_id;
     if not found then
         perform devart_private.refuse_argument(
-            'user_id', 'names nobody who has an account or is invited', 'P0002');
+            'user_id', 'names no user and no invitation', 'P0002');
     end if;
     return v_email;
 end
@@ -84,7 +84,8 @@ begin
     if not coalesce(
         invite_user.email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
     ) then
-        perform devart_private.refuse_argument('email', 'must be an address, as ada@example.org');
+        perform devart_private.refuse_argument(
+            'email', 'must be an email address, such as ada@example.org');
     elsif invite_user.role is null then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;

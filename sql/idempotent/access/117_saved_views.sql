@@ -6,7 +6,7 @@ returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.my_user_id() is null or devart.get_my_role() is null then
-        raise exception 'only people who have a role may do this' using errcode = '42501';
+        raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     return devart.my_user_id();
 end

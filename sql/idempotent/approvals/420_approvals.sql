@@ -47,7 +47,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
-        perform devart_private.refuse_argument('subject', 'names a subject that nothing handles');
+        perform devart_private.refuse_argument('subject', 'names an unsupported approval subject');
     end if;
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
@@ -213,7 +213,8 @@ begin
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval of what was changed or deleted since', '55000');
+            'approval_id', 'names an approval whose subject has since been changed or deleted',
+            '55000');
     end if;
     return v_approval;
 end

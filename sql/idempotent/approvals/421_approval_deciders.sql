@@ -120,7 +120,7 @@ set search_path = pg_catalog, pg_temp as $$
         when i.is_own and devart_private.setting('self_approval') <> 'true'
             then 'nobody may approve their own request'
         when not devart_private.is_asked(p_approval, p_person)
-            then 'others are asked to decide this'
+            then 'this request is assigned to other approvers'
     end
     from (
         select coalesce(p_person = any (devart_private.approval_interested(p_approval)), false)
@@ -150,7 +150,7 @@ begin
         select from devart.approval_delegations d
         where d.approval_id = p_approval.id and d.delegator = v_person
     ) then
-        raise exception 'you gave your vote on this to somebody else'
+        raise exception 'you delegated your vote on this request'
             using errcode = '23505', detail = '{"field": "approval_id"}';
     end if;
     return coalesce(v_person = any (devart_private.approval_interested(p_approval)), false);
@@ -206,7 +206,7 @@ declare
     v_objection text;
 begin
     if v_person is null then
-        raise exception 'only people have a vote to give away' using errcode = '42501';
+        raise exception 'only users can delegate a vote' using errcode = '42501';
     end if;
     perform devart_private.check_voter(p_approval, 'approve');
     perform devart_private.refuse_second_vote(p_approval.id, v_person);
@@ -218,18 +218,18 @@ begin
         where d.approval_id = p_approval.id and p_delegate in (d.delegator, d.delegate)
     ) or p_delegate = any (p_approval.eligible_people) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'names somebody who has a vote on this already, or had one');
+            'delegate_to', 'names a user who already has or had a vote on this request');
     end if;
     insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
     values (p_approval.id, v_person, p_delegate, p_comment);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
-            'delegate_to', format('names somebody who cannot decide this: %s', v_objection));
+            'delegate_to', format('names a user who cannot decide this request: %s', v_objection));
     end if;
     if not devart_private.can_be_approved(p_approval) then
         perform devart_private.refuse_argument('delegate_to', format(
-            'leaves too few people who can decide this: it takes %s', p_approval.quorum));
+            'leaves too few eligible approvers: the quorum is %s', p_approval.quorum));
     end if;
     update devart.approvals a set last_vote_at = clock_timestamp() where a.id = p_approval.id
     returning a.* into p_approval;

@@ -88,17 +88,18 @@ declare
     v_failed text;
 begin
     if devart_private.has_own_handlers(p_approval.subject) then
-        return 'names an approval that its decision carried out';
+        return 'names an approval that already took effect when it was decided';
     elsif p_approval.status = 'PENDING' then
         return 'names an approval that is not decided yet';
     elsif p_approval.status <> 'APPROVED' then
-        return 'names an approval that was not given';
+        return 'names an approval that was not granted';
     elsif p_digest is distinct from p_approval.digest then
-        return 'names an approval of another action: what was approved is what happens';
+        return 'names an approval of another action: the action must match the '
+            'approved one exactly';
     elsif p_approval.consumed_at is not null then
         return 'names an approval that was used already';
     elsif not devart_private.still_counts(p_approval) then
-        return 'names an approval that does not count any more';
+        return 'names an approval that is no longer valid';
     end if;
     v_failed := devart_private.failed_precondition(p_approval);
     return 'names an approval whose precondition does not hold: ' || v_failed;

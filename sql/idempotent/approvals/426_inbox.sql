@@ -44,7 +44,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.stops s where (s.id = any (p_ids)) = p_are_in
     union all
     select t.id, 'starved', t.title::text, format(
-        'no living agent has what it requires: %s', array_to_string(l.required_capabilities, ', ')),
+        'no online agent has the required capabilities: %s',
+        array_to_string(l.required_capabilities, ', ')),
         l.starved_since
     from devart_private.lanes l cross join lateral (
         select w.id, w.title from devart.tasks w
@@ -182,7 +183,7 @@ begin
     end if;
     if (select count(*) from devart_private.snoozes s where s.user_id = v_person) >= 500 then
         perform devart_private.refuse_argument(
-            'item_id', 'would be the 501st that you put off', '55000');
+            'item_id', 'would exceed the limit of 500 snoozed items', '55000');
     end if;
     insert into devart_private.snoozes as s (user_id, item_id, until)
     values (v_person, snooze.item_id, snooze.until)
@@ -231,7 +232,7 @@ begin
     if p_approval.id is null then
         return;
     elsif devart_private.is_api_caller() and not devart.may_write('people') then
-        objection := 'only people who supervise decide';
+        objection := 'only supervisors and admins can decide';
     elsif p_person is null then
         return;
     elsif exists (

@@ -91,7 +91,7 @@ begin
     if not (v_verdict ->> 'admitted')::boolean then
         perform devart_private.refuse_argument(
             'approval_id',
-            format('names an approval whose money cannot be set aside: %s',
+            format('names an approval whose amount cannot be reserved: %s',
                    left(v_verdict ->> 'reason', 1000)),
             '55000');
     end if;
@@ -117,7 +117,7 @@ begin
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose task does not wait any more', '55000');
+            'approval_id', 'names an approval whose task is no longer waiting', '55000');
     end if;
     if p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.

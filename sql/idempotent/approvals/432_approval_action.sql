@@ -92,8 +92,8 @@ declare
 begin
     if p_approval.eligible_people is not null and v_able < p_approval.quorum then
         perform devart_private.refuse_argument('eligible_people', format(
-            'names %s who may decide this, and it takes %s: people who supervise, and whose own '
-            'matter it is not', v_able, p_approval.quorum));
+            'names %s who may decide this, but the quorum is %s: approvers must be supervisors or '
+            'admins other than the requester', v_able, p_approval.quorum));
     end if;
 end
 $$;

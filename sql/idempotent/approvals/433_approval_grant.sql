@@ -63,7 +63,8 @@ begin
             'subject', 'must be sandbox, publish or command');
     end if;
     if request_grant.pattern is null or regexp_count(request_grant.pattern, '[*]+') > 20 then
-        perform devart_private.refuse_argument('pattern', 'must be given, with at most 20 stars');
+        perform devart_private.refuse_argument(
+            'pattern', 'must be given, with at most 20 wildcards (*)');
     end if;
     perform devart_private.check_length('pattern', request_grant.pattern, 2000);
     if coalesce(request_grant.max_uses, 0) not between 1 and 1000000 then

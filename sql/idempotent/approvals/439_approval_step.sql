@@ -29,7 +29,7 @@ begin
     order by a.created_at desc limit 1;
     if found then
         perform devart_private.refuse_argument(
-            'key', format('names a step that people sent back: %s', v_note), '55000');
+            'key', format('names a step that an approver sent back: %s', v_note), '55000');
     end if;
 end
 $$;
@@ -80,8 +80,8 @@ begin
         jsonb_strip_nulls(jsonb_build_object(
             'step', p_step.key, 'tries', p_step.tries, 'last_error', p_step.error,
             'question', case p_step.tries
-                when 0 then 'May work from outside do this, which nobody can take back?'
-                else 'It began, and nobody knows whether it happened. May it begin again?' end)));
+                when 0 then 'This task has untrusted input. Allow it to run this irreversible step?'
+                else 'This step was interrupted, and its outcome is unknown. Run it again?' end)));
     select a.* into v_approval from devart.approvals a where a.id = v_id;
     return v_approval;
 end
@@ -188,7 +188,7 @@ begin
     end if;
     if v_step.status <> 'ASKED' then
         perform devart_private.refuse_argument(
-            'key', format('names a step that is %s: people are not asked about it', v_step.status),
+            'key', format('names a step that is %s: it needs no approval', v_step.status),
             '55000');
     end if;
     update devart.task_steps s

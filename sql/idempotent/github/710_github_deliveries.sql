@@ -75,7 +75,7 @@ begin
             then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
         when p_problem is not null
             then devart_private.github_answer(
-                'unread', format('devart does not understand it: %s', left(p_problem, 500)))
+                'unread', format('the payload is invalid: %s', left(p_problem, 500)))
         when p_event = 'pull_request'
             then devart_private.take_pull_request(p_payload, p_subject)
         when p_event = 'issue_comment'
@@ -90,10 +90,10 @@ exception when others then
     if devart_private.is_of_the_moment(sqlstate) then
         raise;
     end if;
-    raise log 'a delivery of GitHub''s event % met %: %', p_event, sqlstate, sqlerrm;
+    raise log 'a delivery of the GitHub event % failed with %: %', p_event, sqlstate, sqlerrm;
     return devart_private.github_answer('unread', case sqlstate
-        when '22023' then format('devart does not understand it: %s', left(sqlerrm, 500))
-        else format('devart failed at it (%s), as the log of the database says', sqlstate) end);
+        when '22023' then format('the payload is invalid: %s', left(sqlerrm, 500))
+        else format('processing failed (%s); see the database log', sqlstate) end);
 end
 $$;
 

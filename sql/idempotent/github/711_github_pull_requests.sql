@@ -226,7 +226,7 @@ begin
         'opened', 'reopened', 'synchronize', 'ready_for_review', 'converted_to_draft', 'closed'
     ) and not (v_action = 'edited' and p_payload #> '{changes,base}' is not null) then
         return devart_private.github_answer(
-            'ignored', format('no review is begun when a pull request is %s', left(v_action, 100)));
+            'ignored', format('no review starts when a pull request is %s', left(v_action, 100)));
     end if;
     perform devart_private.note_installation(p_payload);
     select * into v_followed from devart_private.follow_pull_request(p_payload);
@@ -279,12 +279,12 @@ begin
        or p_payload #> '{issue,pull_request}' is null
        or not coalesce(p_payload #>> '{comment,body}' ~ '^\s*/review[ \t\r]*(\n|$)', false) then
         return devart_private.github_answer(
-            'ignored', 'only a new comment /review on a pull request asks for something');
+            'ignored', 'only a new /review comment on a pull request starts a review');
     end if;
     -- (Apps have a login with brackets.)
     if not coalesce(v_login ~ '^[A-Za-z0-9_-]{1,100}$', false) then
         return devart_private.github_answer(
-            'ignored', 'only who may write to the repository can ask for a review');
+            'ignored', 'only users with write access to the repository can request a review');
     end if;
     v_pull_request := devart_private.known_pull_request(p_payload, p_payload #> '{issue,number}');
     -- Once: what stands against it may go at any moment, and nobody knows yet who asks.
@@ -299,8 +299,8 @@ begin
         case when devart_private.message_github(
             'github.permission', p_delivery_id, v_pull_request,
             jsonb_build_object('delivery_id', p_delivery_id, 'login', v_login)) is null
-            then 'nobody can ask GitHub whether %s may write to the repository'
-            else 'GitHub is asked whether %s may write to the repository' end, v_login));
+            then 'no GitHub bridge can check whether %s may write to the repository'
+            else 'checking with GitHub whether %s may write to the repository' end, v_login));
 end
 $$;
 
@@ -337,9 +337,9 @@ begin
             v_delivery.subject, v_delivery.commented_at);
     else
         v_answer := devart_private.github_answer('ignored', coalesce(
-            'GitHub does not say who may write to the repository: '
+            'could not check write access to the repository: '
                 || left(answer_for_asker.problem, 500),
-            'only who may write to the repository can ask for a review'));
+            'only users with write access to the repository can request a review'));
     end if;
     update devart_private.webhook_deliveries d
     set status = case v_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
@@ -363,7 +363,7 @@ begin
             -- GitHub tells Apps of these at each push, and of each check run of theirs.
             case when p_payload ->> 'action' in ('requested', 'created', 'completed')
                 then 'ignored' else 'unread' end,
-            format('devart makes nothing of a %s that is %s', replace(p_event, '_', ' '),
+            format('devart ignores a %s that is %s', replace(p_event, '_', ' '),
                    left(p_payload ->> 'action', 100)));
     end if;
     -- By its head: of a fork GitHub does not name the pull request.
@@ -389,7 +389,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_pull_request.about is null or p_pull_request.head_sha <> p_head
-            then 'devart knows no such pull request yet: the next push begins a review'
+            then 'devart has not seen this pull request yet: the next push starts a review'
         when p_pull_request.is_closed then 'the pull request is closed'
         when p_pull_request.is_draft then devart_private.why_draft_waits()
         when p_at < p_pull_request.changed_at and exists (
@@ -450,10 +450,10 @@ begin
         return devart_private.github_answer('accepted', format('it is called %s now', v_name));
     elsif p_payload ->> 'action' = 'deleted' then
         perform devart_private.cancel_reviews(v_ids, 'the repository was deleted');
-        return devart_private.github_answer('accepted', 'what was under way there was cancelled');
+        return devart_private.github_answer('accepted', 'its unfinished work was cancelled');
     end if;
     return devart_private.github_answer(
-        'unread', format('devart makes nothing of a repository that is %s',
+        'unread', format('devart ignores a repository that is %s',
                          left(p_payload ->> 'action', 100)));
 end
 $$;

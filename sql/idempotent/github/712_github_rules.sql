@@ -131,10 +131,10 @@ declare
 begin
     if v_repository is null or v_rule.id is null then
         return devart_private.github_answer(
-            'unread', format('devart makes nothing of the event %s', p_event));
+            'unread', format('devart ignores the event %s', p_event));
     elsif p_problem is not null then
         return devart_private.github_answer(
-            'unread', format('devart does not understand it: %s', left(p_problem, 500)));
+            'unread', format('the payload is invalid: %s', left(p_problem, 500)));
     elsif v_answer is not null then
         return v_answer;
     end if;

@@ -136,7 +136,7 @@ declare
 begin
     if devart_private.name_of_pull_request(p_pull_request) is null then
         return devart_private.github_answer(
-            'ignored', 'its repository or its number is none that GitHub gives');
+            'ignored', 'its repository or pull request number is invalid');
     elsif v_answer is not null then
         return v_answer;
     end if;

@@ -69,21 +69,21 @@ set search_path = pg_catalog, pg_temp as $$
         'details_url', null)
     from (values
         ('waits', 'queued', null, 'Waiting for an agent',
-         'The review goes on as soon as an agent takes it.'),
-        ('asks', 'queued', null, 'Waiting for people',
-         'The review goes on when people at devart have decided about it.'),
+         'The review continues as soon as an agent claims it.'),
+        ('asks', 'queued', null, 'Waiting for approval',
+         'The review continues when an approver has decided in devart.'),
         ('runs', 'in_progress', null, 'Under review', 'An agent has begun to review this commit.'),
         ('done', 'completed', 'success', 'Reviewed',
-         'The review has ended, and nothing stands against it.'),
+         'The review finished with no blocking findings.'),
         ('skipped', 'completed', 'neutral', 'Not reviewed', 'There was nothing to review.'),
         ('failed', 'completed', 'failure', 'The review failed',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('timed_out', 'completed', 'timed_out', 'The review took too long',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('cancelled', 'completed', 'cancelled', 'The review was cancelled',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('gone', 'completed', 'cancelled', 'The review was cancelled',
-         'It says nothing about this commit. Comment /review to ask for another one.')
+         'This commit was not reviewed. Comment /review to request another review.')
     ) s (state, status, conclusion, title, summary)
     where s.state = p_state
 $$;
@@ -217,7 +217,7 @@ exception when others then
     if devart_private.is_of_the_moment(sqlstate) then
         raise;
     end if;
-    raise log 'GitHub was not told how % stands: % %', p_id, sqlstate, sqlerrm;
+    raise log 'could not report the status of % to GitHub: % %', p_id, sqlstate, sqlerrm;
 end
 $$;
 

@@ -46,14 +46,15 @@ begin
     if v_number is null and not coalesce(
         redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
         perform devart_private.refuse_argument(
-            'delivery_id', 'must be what GitHub calls the delivery: a UUID or a number');
+            'delivery_id', 'must be a GitHub delivery ID: a UUID or a number');
     end if;
     if devart_private.put_message('github.redelivery', null, jsonb_build_object(
         'guid', case when v_number is null then redeliver_github.delivery_id end,
         'delivery_id', v_number)) is null
     then
         perform devart_private.refuse_argument(
-            'delivery_id', 'cannot be asked for: no bridge to GitHub was ever started', '55000');
+            'delivery_id', 'cannot be redelivered: the GitHub bridge has never been started',
+            '55000');
     end if;
     insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
     on conflict (guid) do update set asked_at = excluded.asked_at;

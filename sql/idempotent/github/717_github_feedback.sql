@@ -108,7 +108,7 @@ begin
            where lower(i.account) = lower(split_part(p_repository, '/', 1)) and i.state = 'active')
     then
         perform devart_private.refuse_argument('repository', format(
-            'names none that a rule or an installation covers: %s', p_repository), 'P0002');
+            'is not covered by a rule or an App installation: %s', p_repository), 'P0002');
     end if;
     return jsonb_populate_record(null::devart_private.pull_requests, jsonb_build_object(
         'name', p_repository, 'pull_number', p_pull_number, 'installation_id', coalesce(
@@ -132,7 +132,8 @@ begin
     if p_lease_token is not null then
         perform devart_private.lock_lease(p_task_id, p_lease_token);
     elsif coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
-        raise exception 'agents do this only for a task in their hands, with its lease'
+        raise exception 'an agent can do this only for a task that it has claimed, with '
+            'its lease token'
             using errcode = '42501';
     else
         perform devart_private.require_supervisor('tasks');
@@ -213,9 +214,9 @@ begin
        and not coalesce(devart_private.still_counts(v_approval), false) then
         if octet_length(p_words) > 262144 then
             perform devart_private.refuse_argument(
-                'approved', 'goes with words of 256 KiB at most: people read them');
+                'approved', 'allows at most 256 KiB of text, because an approver must read it');
         end if;
-        raise exception 'people have not approved exactly these words'
+        raise exception 'this exact text has not been approved'
             using errcode = '55000',
             detail = jsonb_build_object('field', 'approved', 'action', p_words)::text;
     end if;
@@ -234,7 +235,8 @@ begin
         return;
     elsif 'publish' = any (devart.acts_to_approve(p_task_id)) then
         perform devart_private.refuse_argument(
-            'review.event', 'must not be APPROVE for work from outside before people approve that',
+            'review.event', 'must not be APPROVE for a task with untrusted input unless an '
+            'approver allows it',
             '42501');
     end if;
 end
@@ -309,7 +311,7 @@ declare
 begin
     if p_link.id is null and v_check ->> 'conclusion' is null then
         perform devart_private.refuse_argument(
-            'check.status', 'must be completed: without a task nobody would complete it');
+            'check.status', 'must be completed for a check that has no task');
     elsif v_head is null then
         perform devart_private.refuse_argument(
             'check.head_sha', 'must be given: devart has not heard of this pull request');
@@ -401,7 +403,7 @@ begin
     -- (What is done is not in progress.)
     return case when v_found ->> 'conclusion' is null then p_check || v_summary else v_found end;
 exception when invalid_parameter_value then
-    raise log 'a result says nothing to GitHub: %', sqlerrm;
+    raise log 'a task result was not posted to GitHub: %', sqlerrm;
     return p_check || v_summary;
 end
 $$;
@@ -418,7 +420,7 @@ begin
     return devart_private.words_to_say(
         p_link, p_to, p_what, devart_private.feedback_part(p_what, p_result -> p_what));
 exception when invalid_parameter_value then
-    raise log 'a result says nothing to GitHub: %', sqlerrm;
+    raise log 'a task result was not posted to GitHub: %', sqlerrm;
     return null;
 end
 $$;
@@ -514,11 +516,12 @@ begin
         if 100 <= (select count(*) from devart_private.github_said s where s.link_id = v_link.id)
         then
             perform devart_private.refuse_argument(
-                'task_id', 'names a task for which 100 things were said: that is enough', '55000');
+                'task_id', 'names a task that has reached the limit of 100 posts to GitHub',
+                '55000');
         end if;
     elsif github_feedback.approved then
         perform devart_private.refuse_argument(
-            'task_id', 'must be given: people approve what a task says');
+            'task_id', 'must be given: approvals belong to a task');
     else
         v_to := devart_private.pull_request_to_answer(
             github_feedback.repository, github_feedback.pull_number);

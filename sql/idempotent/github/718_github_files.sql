@@ -22,7 +22,7 @@ begin
     insert into devart_private.github_files (pull_request_id, head_sha, is_truncated, failure)
     values (
         p_pull_request.id, p_head, false,
-        'GitHub is not asked: no bridge does it, or the App''s installation there is not active')
+        'cannot query GitHub: no bridge is enabled, or the App''s installation there is not active')
     on conflict do nothing;
 end
 $$;
@@ -105,7 +105,7 @@ declare
     v_link devart_private.github_links;
 begin
     if not devart_private.sees_all() and not devart.is_my_task(task_pull_request.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
         perform devart_private.refuse_argument(

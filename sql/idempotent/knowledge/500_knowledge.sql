@@ -55,7 +55,7 @@ begin
     perform devart_private.check_length('title', p_title, 500);
     if p_content is null or p_content !~ '\S' or octet_length(p_content) > 1048576 then
         perform devart_private.refuse_argument(
-            'content', 'must be a text of at most 1 MiB that is more than blanks');
+            'content', 'must be non-blank text of at most 1 MiB');
     end if;
     if p_metadata is null or jsonb_typeof(p_metadata) <> 'object' then
         perform devart_private.refuse_argument('metadata', 'must be an object');

@@ -106,7 +106,7 @@ declare
     v_id uuid;
 begin
     insert into devart.service_registry (name, description, budget_usd, period)
-    values (p_name, 'Embeddings of knowledge, and of what people search for in it.', 10, 'month')
+    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month')
     on conflict (name) do nothing;
     select s.id into v_id from devart.service_registry s where s.name = p_name;
     if not exists (

@@ -14,7 +14,8 @@ begin
     if p_item.name is null
        or p_item.name !~ '^[a-z0-9][a-z0-9-]{0,38}/[a-z0-9][a-z0-9._-]{0,99}$' then
         perform devart_private.refuse_argument('name',
-            'must be like owner/name: small letters, digits and -, behind the slash also . and _');
+            'must be like owner/name: lowercase letters, digits and -, after the slash '
+            'also . and _');
     end if;
     if devart_private.version_precedence(p_item.version) is null then
         perform devart_private.refuse_argument('version',
@@ -26,7 +27,7 @@ begin
         where t is null or t !~ '^[a-z0-9][a-z0-9-]{0,49}$'
     ) then
         perform devart_private.refuse_argument(
-            'tags', 'must be at most 20 words of small letters, digits and -');
+            'tags', 'must be at most 20 words of lowercase letters, digits and -');
     end if;
     if p_item.repository_url !~ '^https?://[A-Za-z0-9.-]+(:[0-9]+)?(/[^[:space:]]*)?$'
        or char_length(p_item.repository_url) > 2000 then
@@ -114,7 +115,7 @@ begin
     returning i.* into v_item;
     if not found then
         perform devart_private.refuse_argument('version', format(
-            '%s of %s was published already, and stays as it is', publish_item.version,
+            '%s of %s is already published and cannot be changed', publish_item.version,
             publish_item.name), '23505');
     end if;
     if v_item.status = 'proposed' then
@@ -162,7 +163,7 @@ begin
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names one that people have not approved yet', '55000');
+            'version', 'names a version that has not been approved yet', '55000');
     end if;
     update devart.marketplace_items i
     set status = set_item_status.status, status_reason = set_item_status.reason

@@ -19,7 +19,7 @@ begin
     end if;
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names one that people have not approved yet', '55000');
+            'version', 'names a version that has not been approved yet', '55000');
     elsif v_item.status = 'yanked' then
         perform devart_private.refuse_argument(
             'version', concat_ws(': ', 'was yanked', v_item.status_reason), '55000');
@@ -96,9 +96,9 @@ begin
     v_item := devart_private.item_to_install(install_item.name, install_item.version);
     if v_item.type = 'WORKFLOW' then
         if install_item.agent_name is not null then
-            perform devart_private.refuse_argument('agent_name', 'goes with an agent only');
+            perform devart_private.refuse_argument('agent_name', 'applies only to agents');
         elsif install_item.configuration <> '{}' then
-            perform devart_private.refuse_argument('configuration', 'goes with an agent only');
+            perform devart_private.refuse_argument('configuration', 'applies only to agents');
         end if;
         v_installed := devart_private.install_workflow(v_item);
     else

@@ -62,7 +62,8 @@ begin
         v_depth := v_depth + 1;
         if v_next = new.id or v_depth > 5 then
             perform devart_private.refuse_argument(
-                'substitute_service_id', 'must lead to at most five others and never back');
+                'substitute_service_id', 'must form a chain of at most five fallbacks, '
+                'without a cycle');
         end if;
         select s.substitute_service_id into v_next from devart.service_registry s
         where s.id = v_next;

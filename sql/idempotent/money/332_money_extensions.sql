@@ -53,7 +53,7 @@ begin
           and b.hard_limit and b.id <> all (p_hold.budget_ids)
     ) then
         code := 'reserve_anew';
-        reason := 'a limit applies that the hold does not count in: reserve again';
+        reason := 'a limit now applies that the hold was not counted against: reserve again';
     end if;
 end
 $$;
@@ -139,7 +139,7 @@ begin
         reason := 'a hold must be less than a trillion dollars';
     elsif p_more > greatest(room, 0) and v_is_share then
         code := 'too_much_held';
-        reason := 'the agent has too much set aside already';
+        reason := 'the agent has too much reserved already';
     elsif p_more > greatest(room, 0) then
         code := 'budget_exceeded';
         reason := case scope when 'service' then 'budget exceeded'
@@ -218,7 +218,7 @@ begin
     end if;
     if not v_is_alive then
         code := 'hold_over';
-        reason := 'the hold is over: reserve again';
+        reason := 'the hold has ended: reserve again';
         remaining_usd := devart_private.money_left(
             v_hold.service_id, v_hold.agent_id, v_hold.task_id);
         return;

@@ -19,11 +19,11 @@ begin
         p_task_id, p_service_id, (p_refusal ->> 'needed_usd')::numeric);
     if v_note is not null then
         return p_refusal || jsonb_build_object('reason', format(
-            '%s; people were asked and sent it back: %s', p_refusal ->> 'reason', v_note));
+            '%s; an approver sent it back: %s', p_refusal ->> 'reason', v_note));
     end if;
     if not devart_private.may_leave_another(p_agent_id) then
         perform devart_private.offer_later(p_task_id, format(
-            'finds no money (%s), and its agent left as many tasks to wait as it may',
+            'is over budget (%s), and its agent has reached its limit of waiting tasks',
             p_refusal ->> 'reason'));
         return p_refusal || jsonb_build_object('task_status', (
             select t.status from devart.tasks t where t.id = p_task_id));

@@ -22,7 +22,7 @@ declare
 begin
     if old.ended_at is not null then
         perform devart_private.refuse_argument(
-            'status', format('of a sandbox that is %s stays as it is', old.status), '55000');
+            'status', format('of a sandbox that is %s cannot be changed', old.status), '55000');
     end if;
     new.changed_at := v_now;
     if new.status = 'RUNNING' then
@@ -100,7 +100,7 @@ begin
             select s.id from devart.agent_sandboxes s
             where s.task_id = p_task_id and s.ended_at is null),
         (select case when t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
-                    then 'its task has ended' else 'the lease of its task is over' end
+                    then 'its task has ended' else 'the lease of its task has ended' end
          from devart.tasks t where t.id = p_task_id),
         true);
 end
@@ -116,7 +116,7 @@ begin
         array(
             select s.id from devart.agent_sandboxes s
             where s.agent_id = new.id and s.task_id is null and s.ended_at is null),
-        'its agent was taken out of service', true);
+        'its agent was deactivated', true);
     return null;
 end
 $$;
@@ -146,7 +146,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_count int;
 begin
-    update devart.agent_sandboxes s set status = 'SUSPENDED', reason = 'people stopped or paused it'
+    update devart.agent_sandboxes s set status = 'SUSPENDED', reason = 'a user stopped or paused it'
     where s.id = any (p_ids) and s.status in ('REQUESTED', 'PROVISIONING', 'RUNNING');
     get diagnostics v_count = row_count;
     return v_count;

@@ -28,7 +28,8 @@ begin
     elsif v_allowed <> '[]' and not exists (
         select from jsonb_path_query(v_allowed, '$[*]') a
         where devart_private.fits_pattern(p_image, a #>> '{}')) then
-        perform devart_private.refuse_argument('image', 'is none that sandbox_images allows');
+        perform devart_private.refuse_argument(
+            'image', 'is not allowed by the setting sandbox_images');
     end if;
 end
 $$;
@@ -239,7 +240,8 @@ begin
     end if;
     if p_sandbox.task_id is null then
         perform devart_private.refuse_argument(
-            'task_id', 'must be given: only people open the network for no task', '55000');
+            'task_id', 'must be given: only users can open the network for a sandbox without a '
+            'task', '55000');
     end if;
     if 'egress' <> all (devart.acts_to_approve(p_sandbox.task_id)) then
         return null;
@@ -248,7 +250,8 @@ begin
     if v_approval_id is null then
         v_action := devart.sandbox_action(
             p_sandbox.image, p_sandbox.egress, p_sandbox.runtime_class);
-        raise exception 'egress needs an approval, since the task may speak for strangers: of "%"',
+        raise exception 'egress needs an approval, because the task has untrusted '
+            'input: approve "%"',
             v_action
             using errcode = '55000',
             detail = jsonb_build_object('field', 'egress', 'action', v_action)::text;
@@ -274,7 +277,7 @@ begin
     order by r.trouble is not null, r.runner limit 1;
     if not found then
         perform devart_private.refuse_argument(
-            'image', 'cannot be run: no runner of sandboxes is at work', '55000');
+            'image', 'cannot be run: no sandbox runner is online', '55000');
     elsif v_runner.trouble is not null then
         perform devart_private.refuse_argument(
             'image', format('cannot be run: %s', v_runner.trouble), '55000');
@@ -300,7 +303,7 @@ begin
         select count(*) from devart.agent_sandboxes s
         where s.agent_id = p_agent_id and s.ended_at is null) then
         perform devart_private.refuse_argument('agent_id', format(
-            'names an agent that has %s sandboxes: no more are allowed to one (the setting '
+            'names an agent that has %s sandboxes, which is the limit (the setting '
             'max_sandboxes_per_agent)', v_most_of_agent), '53400');
     elsif v_most <= (
         select count(*) from devart.agent_sandboxes s where s.ended_at is null) then
@@ -367,7 +370,7 @@ begin
         and (p_lease_token is null
              or v_task.lease_token = devart_private.seal_lease_token(p_lease_token)), false) then
         perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of a task that the agent has in hand',
+            'lease_token', 'is not the current lease of a task that the agent has claimed',
             '55P03');
     end if;
     return v_task;
@@ -477,7 +480,7 @@ begin
     if p_sandbox.service_id is not null then
         v_answer := devart_private.hold_for_sandbox(p_sandbox);
         if not (v_answer ->> 'admitted')::boolean then
-            raise exception 'no money for a sandbox: %', v_answer ->> 'reason'
+            raise exception 'cannot reserve budget for a sandbox: %', v_answer ->> 'reason'
                 using errcode = '53400', detail = jsonb_build_object('refusal', v_answer)::text;
         end if;
         update devart.agent_sandboxes s

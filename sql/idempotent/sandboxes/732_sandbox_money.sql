@@ -173,7 +173,7 @@ begin
     end if;
     if devart_private.sandbox_is_stopped(p_sandbox) then
         v_answer := jsonb_build_object(
-            'admitted', false, 'code', 'paused', 'reason', 'people stopped or paused it');
+            'admitted', false, 'code', 'paused', 'reason', 'a user stopped or paused it');
     elsif p_sandbox.service_id is not null then
         v_answer := devart_private.hold_for_sandbox(p_sandbox);
     else

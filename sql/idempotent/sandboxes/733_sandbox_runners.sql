@@ -46,7 +46,7 @@ begin
     for share;
     if not found then
         perform devart_private.refuse_argument(
-            'lease_token', 'is over: another process makes these sandboxes by now', '55P03');
+            'lease_token', 'has ended: another process now runs these sandboxes', '55P03');
     end if;
 end
 $$;

@@ -73,8 +73,8 @@ declare
 begin
     if char_length(exchange_sandbox_token.idempotency_key) < 16 then
         perform devart_private.refuse_argument(
-            'idempotency_key', 'must have 16 characters or more that nobody can guess: whoever '
-            'knows it is given the answer again');
+            'idempotency_key', 'must have 16 or more unguessable characters: anyone who knows it '
+            'can replay the response');
     end if;
     return query
     update devart_private.sandbox_identities i

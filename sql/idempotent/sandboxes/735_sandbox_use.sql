@@ -92,8 +92,8 @@ begin
        and not p_sandbox.is_opened_by_people and not devart_private.may_open_network()
        and 'egress' = any (devart.acts_to_approve(p_sandbox.task_id)) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox that reaches the network, which nobody approved, and '
-            'strangers may speak through its agent by now: ask for another', '55000');
+            'sandbox_id', 'names a sandbox that reaches the network without approval, and its '
+            'agent now has untrusted input: request a new sandbox', '55000');
     end if;
 end
 $$;
@@ -110,7 +110,7 @@ begin
         where i.sandbox_id = p_sandbox.id and t.status = 'IN_PROGRESS'
           and t.lease_expires_at > clock_timestamp()) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox of a lease that is over', '55P03');
+            'sandbox_id', 'names a sandbox whose lease has ended', '55P03');
     end if;
 end
 $$;

@@ -12,16 +12,16 @@ set search_path = pg_catalog, pg_temp as $$
         (s.id, s.status <> 'SUSPENDED' and s.expires_at <= now(), 'its time was up', false),
         (s.id, s.status = 'SUSPENDED' and s.changed_at <= now() - interval '7 days',
          'it was suspended for seven days', false),
-        (s.id, a.status = 'DEACTIVATED', 'its agent was taken out of service', true),
+        (s.id, a.status = 'DEACTIVATED', 'its agent was deactivated', true),
         (s.id, s.task_id is not null and not exists (
             select from devart_private.sandbox_identities i join devart.tasks t
                 on t.id = s.task_id and t.lease_token = i.lease_token
             where i.sandbox_id = s.id and t.status = 'IN_PROGRESS'),
-         'the lease of its task is over', true),
+         'the lease of its task has ended', true),
         (s.id, s.task_id is null and s.status <> 'SUSPENDED' and greatest(
              s.requested_at, s.changed_at, s.last_used_at, a.last_heartbeat_at)
              <= now() - make_interval(secs => s.idle_seconds),
-         'nobody used it, and its agent was silent', false)
+         'it was idle, and its agent sent no heartbeat', false)
     ) as e (id, applies, reason, is_fenced)
     where s.ended_at is null and s.status <> 'TERMINATING' and e.applies
 $$;
@@ -66,7 +66,7 @@ declare
 begin
     with lost as (
         update devart.agent_sandboxes s
-        set status = 'LOST', reason = 'no runner said that it is gone'
+        set status = 'LOST', reason = 'no runner confirmed that it ended'
         where s.id = any (p_ids) and s.status = 'TERMINATING'
         returning s.id
     )

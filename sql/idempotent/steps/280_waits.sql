@@ -28,7 +28,8 @@ begin
     if found then
         perform devart_private.refuse_argument(
             'lease_token',
-            format('is of a task whose step %s still runs: finish that before the task waits',
+            format('belongs to a task whose step %s is still running: finish it before '
+                'the task waits',
                    v_key),
             '55000');
     end if;
@@ -111,7 +112,7 @@ begin
     select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
         perform devart_private.refuse_argument('lease_token', format(
-            'is of an agent that left %s tasks which still wait: no more are allowed to one (the '
+            'belongs to an agent that already has %s waiting tasks, which is the limit (the '
             'setting max_tasks_waiting_per_agent)',
             devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
     end if;

@@ -126,16 +126,16 @@ begin
                        else devart_private.movers('agent', v_agents) end,
         'why', case
             when v_are_paused then
-                'It is in the queue, and each agent that could take it is paused.'
+                'Queued, but every agent that could claim it is paused.'
             when v_again is not null then format(
-                'It is in the queue. Each agent that could take it has given it back, and is '
-                'offered it again at %s.', devart_private.minute(v_again))
+                'Queued, but every agent that could claim it has declined it. It will be offered '
+                'again at %s.', devart_private.minute(v_again))
             when not v_are_paused then
-                'It is in the queue, and goes to the next agent that is free.'
+                'Queued for the next available agent.'
             when p_task.required_capabilities = '{}' then
-                'It is in the queue, and no agent is there to take it.'
+                'Queued, but no agent is online.'
             else format(
-                'It is in the queue, and no agent is there that has the capabilities %s.',
+                'Queued, but no online agent has the required capabilities: %s.',
                 array_to_string(p_task.required_capabilities, ', ')) end,
         'starved_since', case when v_are_paused is null then greatest(
             p_task.ready_at,
@@ -158,12 +158,13 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', p_task.ready_at, 'movers', devart_private.movers('task', coalesce(o.tasks, '[]')),
-        'why', format('It waits for %s that must be done before%s.%s',
+        'why', format('Waiting for %s to finish%s.%s',
             case p_task.open_dependencies when 1 then 'a task'
                  else p_task.open_dependencies || ' tasks' end,
             coalesce(', of which ' || nullif(o.failed, 0) || ' failed and can be retried', ''),
             case when devart_private.waits_for_itself(p_task.id)
-                then ' That waits for it in turn: for its children.' end))
+                then ' This is a deadlock: a dependency is waiting for this task as one of its '
+                    'children.' end))
     from (
         select jsonb_agg(jsonb_build_object('id', p.id, 'name', p.title, 'status', p.status))
                    filter (where p.place <= 10) as tasks,
@@ -185,11 +186,11 @@ set search_path = pg_catalog, pg_temp as $$
         'since', p_task.ready_at, 'until', p_task.run_at, 'movers', '[{"kind": "time"}]'::jsonb,
         'why', case
             when s.deferred_until > now() then format(
-                'Its service %s is put off until %s.', s.name,
+                'Its service %s is rate-limited until %s.', s.name,
                 devart_private.minute(s.deferred_until))
             when p_task.retry_count > 0 then format(
-                'It failed, and is tried again at %s.', devart_private.minute(p_task.run_at))
-            else format('It is to begin at %s.', devart_private.minute(p_task.run_at)) end)
+                'The last attempt failed. Next retry at %s.', devart_private.minute(p_task.run_at))
+            else format('Scheduled to start at %s.', devart_private.minute(p_task.run_at)) end)
     from (select) o left join devart.service_registry s on s.id = p_task.service_id
 $$;
 
@@ -202,15 +203,16 @@ set search_path = pg_catalog, pg_temp as $$
             when a.subject = 'budget' then '[{"kind": "money"}]' else '[]' end::jsonb,
         'approval_id', a.id,
         'why', case
-            when a.id is null then 'People must decide about it.'
+            when a.id is null then 'Waiting for approval.'
             when a.subject = 'budget' then format(
-                'Its money was refused: %s. It goes on when there is money, or people approve.',
+                'Waiting for budget: %s. It continues when budget is available or an increase '
+                'is approved.',
                 left(a.detail ->> 'reason', 1000))
             when a.subject = 'step' then format(
-                'People must decide about its step %s: %s', a.detail ->> 'step',
+                'Waiting for approval of step %s: %s', a.detail ->> 'step',
                 a.detail ->> 'question')
             else format(
-                'People must approve it: %s of %s votes%s.',
+                'Waiting for approval: %s of %s votes%s.',
                 (select count(*) from devart.approval_votes v
                  where v.approval_id = a.id and v.approve),
                 a.quorum, coalesce(', until ' || devart_private.minute(a.expires_at), '')) end)
@@ -229,8 +231,8 @@ set search_path = pg_catalog, pg_temp as $$
         'movers', devart_private.movers('agent', jsonb_build_array(
             jsonb_build_object('id', a.id, 'name', a.name))),
         'why', format(
-            'The agent %s works on it, in attempt %s%s.', a.name, p_task.attempt,
-            (select format(', at its step %s', s.key) from devart.task_steps s
+            'Agent %s is running it, attempt %s%s.', a.name, p_task.attempt,
+            (select format(', step %s', s.key) from devart.task_steps s
              where s.task_id = p_task.id and s.status = 'RUNNING' and s.attempt = p_task.attempt
              order by s.started_at desc limit 1)))
     from (select) o left join devart.agents a on a.id = p_task.agent_id
@@ -253,11 +255,12 @@ set search_path = pg_catalog, pg_temp as $$
                       order by t.id limit 10) c))
             else '[]' end || '[{"kind": "time"}]',
         'why', format(case w.kind
-            when 'event' then 'It waits for the event %1$s%2$s, until %3$s.'
-            when 'children' then 'It waits for its children, until %3$s.' || case
+            when 'event' then 'Waiting for the event %1$s%2$s, until %3$s.'
+            when 'children' then 'Waiting for its child tasks, until %3$s.' || case
                 when devart_private.waits_for_itself(p_task.id)
-                    then ' One of them waits for it, so that neither goes on before.' else '' end
-            else 'It sleeps until %3$s.' end,
+                    then ' One of them depends on this task, so neither can continue before '
+                        'then.' else '' end
+            else 'Sleeping until %3$s.' end,
             w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
@@ -274,10 +277,10 @@ set search_path = pg_catalog, pg_temp as $$
             when 'SKIPPED' then format(
                 'It was skipped%s.', ': ' || devart_private.error_summary(p_task.last_error))
             when 'FAILED' then format(
-                'It failed for good: %s. People can retry it.',
+                'It failed permanently: %s. You can retry it.',
                 rtrim(devart_private.error_summary(p_task.last_error), '.'))
             else format(
-                'It was cancelled%s. People can retry it.',
+                'It was cancelled%s. You can retry it.',
                 ': ' || rtrim(devart_private.error_summary(p_task.last_error), '.')) end)
 $$;
 
@@ -296,7 +299,7 @@ declare
     v_why jsonb;
 begin
     if not devart_private.may_see_task(why.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     select t.* into v_task from devart.tasks t where t.id = why.task_id;
     if not found then

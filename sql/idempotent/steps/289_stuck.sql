@@ -7,18 +7,18 @@
 create or replace function devart_private.overdue_tasks()
 returns table (task_id uuid, since timestamptz, problem text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.id, t.lease_expires_at, 'its lease ended, and nobody took it back'
+    select t.id, t.lease_expires_at, 'its lease expired, but it was not requeued'
     from devart.tasks t
     where t.status = 'IN_PROGRESS' and t.lease_expires_at < now() - interval '5 minutes'
     union all
-    select t.id, t.run_at, 'its time came, and it did not begin'
+    select t.id, t.run_at, 'its scheduled time passed, but it was not queued'
     from devart.tasks t
     where t.status = 'SCHEDULED' and t.run_at < now() - interval '5 minutes'
     union all
-    select w.task_id, w.expires_at, 'its wait ended, and nobody woke it'
+    select w.task_id, w.expires_at, 'its wait ended, but it was not resumed'
     from devart.task_waits w where w.expires_at < now() - interval '5 minutes'
     union all
-    select t.id, a.expires_at, 'nobody decided in time, and it was not told'
+    select t.id, a.expires_at, 'its approval request expired, but it is still waiting'
     from devart.approvals a join devart.tasks t on t.id = a.subject_id
     where a.status = 'PENDING' and a.expires_at < now() - interval '5 minutes'
       and t.status = 'AWAITING_APPROVAL'
@@ -44,7 +44,7 @@ set search_path = pg_catalog, pg_temp
 set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 begin
     return query
-    select t.id, t.ready_at, 'it waits for other tasks, and none of them is open'
+    select t.id, t.ready_at, 'it is blocked, but has no unfinished dependency'
     from devart.tasks t
     where t.status = 'BLOCKED' and t.ready_at < now() - interval '5 minutes'
       and not exists (
@@ -53,7 +53,7 @@ begin
       and (t.template_id is null or (t.workflow_run_id, t.template_id) not in (
           select i.run_id, i.template_id from devart_private.templates_in_turn() i))
     union all
-    select t.id, t.ready_at, 'it waits for people, who are not asked anything'
+    select t.id, t.ready_at, 'it is awaiting approval, but has no pending request'
     from devart.tasks t
     where t.status = 'AWAITING_APPROVAL'
       and not exists (
@@ -61,18 +61,18 @@ begin
       and not exists (select from devart_private.budget_waits w where w.task_id = t.id)
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
-    select t.id, t.ready_at, 'it waits for nothing'
+    select t.id, t.ready_at, 'it is waiting, but has no event, timer or child to wait for'
     from devart.tasks t
     where t.status = 'WAITING'
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
-    select w.task_id, w.waiting_since, 'it waits for its children, of which one waits for it'
+    select w.task_id, w.waiting_since, 'it is waiting for a child task that depends on it'
     from devart.task_waits w
     where w.kind = 'children'
       and exists (select from devart.task_dependencies d where d.depends_on = w.task_id)
       and devart_private.waits_for_itself(w.task_id)
     union all
-    select t.id, t.ready_at, 'its place in the queue is gone'
+    select t.id, t.ready_at, 'its queue (lane) no longer exists'
     from devart_private.lanes_with_waiting_tasks() q
     join devart.tasks t on t.lane_id = q and t.status = 'TODO'
     where not exists (select from devart_private.lanes l where l.id = q);

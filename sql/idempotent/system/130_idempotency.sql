@@ -61,7 +61,7 @@ begin
         raise exception 'Idempotency-Key was used with another request' using errcode = '23505';
     end if;
     if not devart_private.may_still_ask(begin_idempotent.principal, v_kept.app_role) then
-        raise exception 'only who may ask gets the answer' using errcode = '42501';
+        raise exception 'you are not allowed to replay this response' using errcode = '42501';
     end if;
     if v_kept.app_role is null and exists (
         select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, hand jsonb)

@@ -107,7 +107,7 @@ create or replace function devart_private.put_off_row(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    raise log '% of % met %: %', p_step, p_id, p_sqlstate, p_reason;
+    raise log '% of % failed with %: %', p_step, p_id, p_sqlstate, p_reason;
     insert into devart_private.put_off_rows as p (step, row_id, sqlstate, reason, retry_at)
     values (p_step, p_id, p_sqlstate, left(p_reason, 1000), now() + interval '1 minute')
     on conflict (step, row_id) do update

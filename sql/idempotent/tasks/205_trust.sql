@@ -8,7 +8,7 @@ returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if current_user <> 'devart_owner' then
-        raise exception 'only devart.trust_task changes what a task is trusted with'
+        raise exception 'the trust of a task can be changed only with devart.trust_task'
             using errcode = '42501';
     end if;
     return new;
@@ -269,7 +269,7 @@ declare
     v_task devart.tasks;
 begin
     if not devart_private.sees_all() and not devart.is_my_task(acts_to_approve.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
     if not found then

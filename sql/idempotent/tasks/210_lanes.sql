@@ -64,12 +64,13 @@ begin
                 or count(*) filter (where l.task_id = v_task_id) >= v_most / 4)
         from devart_private.lanes l where l.created_by = devart.my_id()) then
         perform devart_private.refuse_argument(
-            p_field, 'would be one more new set than the setting max_lanes_per_caller allows you');
+            p_field, 'would exceed your limit of distinct capability sets (the setting '
+                'max_lanes_per_caller)');
     end if;
     if (select count(*) from devart_private.lanes) >= devart_private.setting_number('max_lanes')
     then
         perform devart_private.refuse_argument(
-            p_field, 'would be one more set than the setting max_lanes allows');
+            p_field, 'would exceed the limit of distinct capability sets (the setting max_lanes)');
     end if;
 end
 $$;

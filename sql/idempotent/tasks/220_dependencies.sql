@@ -36,7 +36,8 @@ declare
 begin
     -- Policies are asked only after this, and what is refused here would tell of the task.
     if not v_sees_all and coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
-        raise exception 'only who may see a task may depend on it' using errcode = '42501';
+        raise exception 'you cannot depend on a task that you do not have access to'
+            using errcode = '42501';
     end if;
     -- By id, as all who lock several. (What depends on others is younger, as a rule.)
     if new.task_id < new.depends_on then

@@ -109,8 +109,8 @@ begin
     end if;
     -- What the agent says is for its log: strangers may have written what it has read.
     perform devart_private.offer_later(decline_task.task_id, format(
-        case when decline_task.for_now then '%s cannot go on with it at the moment'
-            else '%s does not know what to do with it' end,
+        case when decline_task.for_now then '%s cannot continue it at the moment'
+            else '%s has no handler for it' end,
         (select a.name from devart.agents a where a.id = v_task.agent_id)));
     return query
     select t.status::text, t.run_at from devart.tasks t where t.id = decline_task.task_id;

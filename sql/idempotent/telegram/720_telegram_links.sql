@@ -31,14 +31,14 @@ declare
     v_caller uuid := devart.my_user_id();
 begin
     if not devart_private.sees_all() or devart.my_account_id() is not null then
-        raise exception 'only people who have a role may do this' using errcode = '42501';
+        raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     if p_user_id is distinct from v_caller and p_user_id is not null then
         perform devart_private.require_admin();
     end if;
     if coalesce(p_user_id, v_caller) is null then
         perform devart_private.refuse_argument(
-            'user_id', 'must be given by callers who are not people');
+            'user_id', 'must be given by callers who are not users');
     end if;
     return coalesce(p_user_id, v_caller);
 end
@@ -59,11 +59,11 @@ begin
     v_user_id := devart_private.telegram_link_owner(create_telegram_link_code.user_id);
     -- Not even admins: the code would let them act in another's name.
     if devart_private.is_api_caller() and v_user_id is distinct from devart.my_user_id() then
-        raise exception 'people may link only themselves' using errcode = '42501';
+        raise exception 'users may link only their own account' using errcode = '42501';
     end if;
     if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
         perform devart_private.refuse_argument(
-            'user_id', format('names nobody who has a role: %s', v_user_id), 'P0002');
+            'user_id', format('names no user with a role: %s', v_user_id), 'P0002');
     end if;
     code := devart_private.new_telegram_code();
     expires_at := now() + interval '10 minutes';
@@ -120,7 +120,7 @@ begin
                                   then s.guessing_since else now() end
     returning s.guesses into v_guesses;
     if v_guesses > 5 then
-        raise exception 'there were too many codes that are none: try again in ten minutes'
+        raise exception 'too many invalid codes: try again in ten minutes'
             using errcode = '55000';
     end if;
 end
@@ -139,7 +139,7 @@ begin
     if exists (
         select from devart_private.telegram_links l where l.telegram_user_id = p_telegram_user_id
     ) then
-        raise exception 'you are linked already: send /unlink before' using errcode = '55000';
+        raise exception 'you are already linked: send /unlink first' using errcode = '55000';
     end if;
     perform devart_private.check_telegram_guesses(p_telegram_user_id);
     perform devart_private.lock_user(c.user_id) from devart_private.telegram_link_codes c

@@ -103,7 +103,7 @@ begin
        or q.chat_id = (p_arguments ->> 'chat_id')::bigint
           and q.message_id = (p_arguments ->> 'message_id')::bigint;
     if not found then
-        raise exception 'people have decided this, or are not asked any more'
+        raise exception 'this request is already decided or no longer open'
             using errcode = '55000';
     end if;
     return v_question;
@@ -126,7 +126,8 @@ begin
         from devart.approvals a where a.id = v_question.approval_id
     ) then
         raise exception using errcode = '55000', message = format(
-            'not all of it is shown here: see it with devart inbox %s, and approve there',
+            'the request is not shown in full here: review it with devart inbox %s, and '
+            'approve there',
             v_question.approval_id);
     end if;
     v_decided := devart_private.as_person(p_person, $sql$

@@ -6,7 +6,7 @@ returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.sees_all() then
-        raise exception 'only those who have a role may see this' using errcode = '42501';
+        raise exception 'only users with a role may see this' using errcode = '42501';
     end if;
 end
 $$;

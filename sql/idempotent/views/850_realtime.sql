@@ -44,11 +44,11 @@ begin
                 execute format('alter publication supabase_realtime add table %s', v_table.name);
             end if;
         exception when insufficient_privilege then
-            raise notice 'pages do not follow %: %', v_table.name, sqlerrm;
+            raise notice 'the console gets no live updates for %: %', v_table.name, sqlerrm;
         end;
     end loop;
 exception when insufficient_privilege then
-    raise notice 'there is no publication for pages: %', sqlerrm;
+    raise notice 'there is no publication for live updates: %', sqlerrm;
 end
 $$;
 

@@ -34,7 +34,7 @@ begin
       and exists (select from devart.workflow_runs r where r.workflow_id = w.id);
     if found then
         perform devart_private.refuse_argument(
-            'version', format('%s has run already and stays as it is', v_version), '55000');
+            'version', format('%s has already run and cannot be changed', v_version), '55000');
     end if;
     -- Its templates are not in its row. (A new one nobody else has seen.)
     perform devart_private.touch_workflow(w.id)

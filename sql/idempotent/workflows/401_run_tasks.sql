@@ -249,7 +249,7 @@ exception
         where n.run_id = p_run.id and n.position = p_template.position
         returning n.overruns into v_overruns;
         outcome := case when v_overruns < 3 then 'later' else 'failed' end;
-        reason := format('making its tasks took longer than %s, %s times',
+        reason := format('creating its tasks took longer than %s, %s times',
                          current_setting('statement_timeout'), v_overruns);
     when others then
         if devart_private.is_of_the_moment(sqlstate) then

@@ -90,9 +90,9 @@ declare
 begin
     if p_is_cascaded then
         perform devart_private.note_in_run(
-            p_run, p_template, 'SKIPPED', 'what it depends on was skipped');
+            p_run, p_template, 'SKIPPED', 'a dependency was skipped');
         return devart_private.end_node(
-            p_run, p_template, 'cascaded', 'what it depends on was skipped', true);
+            p_run, p_template, 'cascaded', 'a dependency was skipped', true);
     end if;
     select * into v_made from devart_private.try_make_tasks(p_run, p_template);
     if v_made.outcome in ('waits', 'later') then
@@ -472,7 +472,8 @@ begin
         case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
     if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
-        values (p_run_id, p_template_id, 'others like it failed') on conflict do nothing;
+        values (p_run_id, p_template_id, 'other tasks of its template failed')
+        on conflict do nothing;
         if clock_timestamp() < devart_private.leaves_off_at() then
             perform devart_private.cancel_portion(w) from devart_private.ended_work w
             where w.run_id = p_run_id and w.template_id = p_template_id;

@@ -23,8 +23,8 @@ set search_path = pg_catalog, pg_temp as $$
             select jsonb_agg(jsonb_build_object('id', o.id, 'name', o.title, 'status', o.status))
             from (select t.id, t.title, t.status from devart_private.tasks_with_a_turn(n) t
                   where devart_private.may_see_task(t.id) limit 10) o), '[]')),
-        'why', format('It waits for its turn: of the %s tasks of %s, %s at most are to be had at '
-            'once.', n.items, k.key, k.max_parallel))
+        'why', format('Waiting for its turn: of the %s tasks of %s, at most %s can run at once.',
+        n.items, k.key, k.max_parallel))
     from devart.task_templates k
     join devart.run_nodes n on n.run_id = p_task.workflow_run_id and n.position = k.position
     where k.id = p_task.template_id and k.max_parallel is not null

@@ -148,7 +148,7 @@ begin
         return true;
     end if;
     insert into devart.schedule_starts (schedule_id, planned_at, reason)
-    values (p_old.id, p_old.next_at, 'its schedule was given other times before it was made')
+    values (p_old.id, p_old.next_at, 'its schedule changed before the run was created')
     on conflict do nothing;
     return false;
 end
@@ -360,7 +360,7 @@ drop function if exists devart_private.pause_schedule(devart.schedules);
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
-    select 'it could not be made in time, and is older than catch_up_seconds'
+    select 'it could not be started in time, and is older than catch_up_seconds'
 $$;
 
 -- Makes one start of a schedule, or says why not.

@@ -59,7 +59,7 @@ begin
     limit 1;
     if found then
         perform devart_private.refuse_argument('from_key', format(
-            'names a template after %s, which has not ended well in that run', v_open), '55000');
+            'names a template after %s, which did not succeed in that run', v_open), '55000');
     end if;
     select * into v_started from devart_private.start_run(
         v_from.workflow_id,

@@ -39,7 +39,7 @@ async fn everybody_sees_all_that_waits_and_what_they_can_decide() -> Result<()> 
         (
             work.db.person("viewer").await?,
             &[],
-            Some("only people who supervise decide"),
+            Some("only supervisors and admins can decide"),
         ),
     ] {
         let item = inbox(&work, caller).await?.remove(1);

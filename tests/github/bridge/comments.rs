@@ -58,6 +58,6 @@ async fn a_text_that_is_too_long_is_cut_so_that_github_takes_it() -> Result<()> 
     let shown = seen["comments"][0]["body"].as_str().expect("a text");
     let (code, note) = shown.rsplit_once("\n\n").expect("a note");
     assert!(code.ends_with("a line\n```"), "the code is closed");
-    assert!(note.contains("left out"), "{note}");
+    assert!(note.contains("Truncated"), "{note}");
     Ok(())
 }

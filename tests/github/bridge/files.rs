@@ -93,7 +93,7 @@ async fn what_changes_in_newer_commits_is_not_taken_for_what_was_asked() -> Resu
         known["failure"].as_str().map(str::to_owned)
     })
     .await;
-    assert!(failure.contains("has gone on to bbbb"), "{failure}");
+    assert!(failure.contains("head has moved to bbbb"), "{failure}");
     Ok(())
 }
 

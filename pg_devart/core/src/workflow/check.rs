@@ -62,7 +62,7 @@ pub fn check(definition: Definition) -> Result<Checked, ArgumentError> {
             .iter()
             .map(|&number| definition.templates[number].key.as_str())
             .collect();
-        let problem = format!("must not form a circle: {}", keys.join(" → "));
+        let problem = format!("must not form a cycle: {}", keys.join(" → "));
         mistake(keys[0], "depends_on", problem)
     })?;
     let reads = reads(&definition, &before, &places)?;
@@ -148,7 +148,7 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
         return refuse("when_exhausted", problem);
     }
     if (template.when_exhausted == "compensate") != template.compensate_with.is_some() {
-        let problem = "goes with when_exhausted: compensate, and only with that";
+        let problem = "is required with when_exhausted: compensate, and not allowed otherwise";
         return refuse("compensate_with", problem);
     }
     if outside(Some(template.max_retries), 0, 100) {
@@ -158,7 +158,7 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
         return refuse("timeout_seconds", "must be 1 to 2592000");
     }
     if template.service.is_some() && template.service_id.is_some() {
-        return refuse("service", "must be left out beside service_id");
+        return refuse("service", "must be omitted when service_id is given");
     }
     let cost = template.estimated_cost_usd.as_ref();
     if cost.is_some_and(|cost| {
@@ -174,7 +174,7 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
         ("min_success", template.min_success),
     ] {
         if value.is_some() && template.for_each.is_none() {
-            return refuse(part, "goes with for_each only");
+            return refuse(part, "applies only with for_each");
         }
         if outside(value, 1, MOST_ITEMS) {
             return refuse(part, "must be 1 to 10000");
@@ -543,7 +543,7 @@ mod tests {
             ),
             (
                 json!({"depends_on": ["b"]}),
-                "templates.b.depends_on must not form a circle: b",
+                "templates.b.depends_on must not form a cycle: b",
             ),
             (
                 json!({"condition": "variables.name"}),
@@ -559,7 +559,7 @@ mod tests {
             ),
             (
                 json!({"condition": "tasks.a.result"}),
-                "templates.b.condition reads tasks.a, which is not before it",
+                "templates.b.condition reads tasks.a, which it does not depend on",
             ),
             (
                 json!({"title_template": "{{ variables.nam }}"}),
@@ -580,7 +580,7 @@ mod tests {
             ),
             (
                 json!({"min_success": 1}),
-                "templates.b.min_success goes with for_each only",
+                "templates.b.min_success applies only with for_each",
             ),
         ] {
             assert_eq!(told(one(more)), expected);
@@ -599,8 +599,8 @@ mod tests {
         assert_eq!(checked.expect("valid").templates[1].reads, [0]);
         assert_eq!(
             told(asks("tasks.a.result.approved")),
-            "templates.b.condition may give something else than true or false: say when it holds, \
-             as in x == true"
+            "templates.b.condition might not evaluate to true or false: use a comparison, such as \
+             x == true"
         );
     }
 

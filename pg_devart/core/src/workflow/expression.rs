@@ -26,20 +26,20 @@ use operand::Operand;
 pub enum ExpressionError {
     #[error("must not be longer than {} characters", syntax::MAX_CHARS)]
     TooLong,
-    #[error("is no expression: {0}")]
+    #[error("is not a valid expression: {0}")]
     Syntax(String),
-    #[error("reads something that is not there")]
+    #[error("reads an undefined value")]
     Missing,
     #[error("must give {wanted}, not {found}")]
     Gives {
         wanted: &'static str,
         found: &'static str,
     },
-    #[error("may give something else than true or false: say when it holds, as in x == true")]
+    #[error("might not evaluate to true or false: use a comparison, such as x == true")]
     Unsure,
     #[error("gives more elements than max_items allows: {found} of {most}")]
     TooMany { found: usize, most: usize },
-    #[error("gives a number that there is not, or one that is too large")]
+    #[error("gives a number that is undefined or too large")]
     NoNumber,
     #[error("takes too much work")]
     TooMuchWork,
@@ -217,9 +217,9 @@ mod tests {
         assert_eq!(told("variables.n"), "must give true or false, not a number");
         assert_eq!(told("variables.m"), "must give true or false, not null");
         for missing in ["tasks.plan.result", "tasks.review.result.m > 1"] {
-            assert_eq!(told(missing), "reads something that is not there");
+            assert_eq!(told(missing), "reads an undefined value");
         }
-        assert!(told("variables.n >").starts_with("is no expression: "));
+        assert!(told("variables.n >").starts_with("is not a valid expression: "));
     }
 
     #[test]
@@ -363,7 +363,7 @@ mod tests {
             assert_eq!(condition(text, &context), Ok(holds), "{text}");
         }
         let told = refusal(condition("tasks.plan.result", &context));
-        assert_eq!(told, "reads something that is not there");
+        assert_eq!(told, "reads an undefined value");
     }
 
     #[test]
@@ -375,7 +375,7 @@ mod tests {
             "debug()",
         ] {
             let told = paths(text).expect_err("refused").to_string();
-            assert!(told.starts_with("is no expression: "), "{told}");
+            assert!(told.starts_with("is not a valid expression: "), "{told}");
         }
     }
 

@@ -53,7 +53,7 @@ impl Names<'_> {
         read: &mut BTreeSet<String>,
     ) -> Result<(), String> {
         if !self.tasks.contains(key) {
-            return Err(format!("reads tasks.{key}, which is not before it"));
+            return Err(format!("reads tasks.{key}, which it does not depend on"));
         }
         match part {
             Some(part) if OF_TASKS.contains(&part) => {

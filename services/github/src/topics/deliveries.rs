@@ -49,7 +49,7 @@ async fn look(bridge: &Bridge, app: &Access) -> anyhow::Result<()> {
         return Ok(());
     }
     for guid in bridge.store.missed(&failed).await? {
-        tracing::info!(%guid, "GitHub is to deliver {guid} again, which failed");
+        tracing::info!(%guid, "asking GitHub to redeliver {guid}, which failed");
     }
     Ok(())
 }

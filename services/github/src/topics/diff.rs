@@ -44,7 +44,7 @@ impl OutboxHandler for Diffs {
                 after: Some(MOMENT),
             }),
             Ok(Found::Other(sha)) => {
-                let why = format!("the pull request has gone on to {sha}");
+                let why = format!("the pull request head has moved to {sha}");
                 self.keep(place, head_sha, Err(&why)).await
             }
             Err(error) => Err(error),

@@ -54,7 +54,7 @@ impl Bridge {
     /// GitHub; without it, the log is told what it would have been.
     fn github(&self, what: impl FnOnce() -> String) -> Option<&Github> {
         if self.github.is_none() {
-            tracing::info!("GitHub is not told: {}", short(&what(), LONGEST_LINE));
+            tracing::info!("not sent to GitHub: {}", short(&what(), LONGEST_LINE));
         }
         self.github.as_ref()
     }

@@ -38,7 +38,7 @@ impl OutboxHandler for Redeliveries {
             return Ok(());
         };
         let app = github.app().ok_or_else(|| {
-            let why = "only an App's deliveries can be asked for again, and a token is no App";
+            let why = "only an App's deliveries can be redelivered, and the bridge uses a token";
             HandlerError::Permanent(why.to_owned())
         })?;
         let id = match delivery_id {

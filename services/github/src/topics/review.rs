@@ -112,7 +112,7 @@ impl Review {
                 Ok(files) => draft.place(&shown(&files)),
                 // They are too large for GitHub, say. What is said has its place in the body.
                 Err(refusal) if refusal.is_for_good() => {
-                    tracing::info!("a review has no remarks on lines: {refusal}");
+                    tracing::info!("posting a review without line comments: {refusal}");
                 }
                 Err(refusal) => return Err(refusal),
             }

@@ -71,7 +71,7 @@ impl Tls {
             Err(_) => format!("it took longer than {patience:?}"),
         };
         metrics::counter!("devart_tls_handshakes_failed_total").increment(1);
-        tracing::debug!("a client did not get into TLS: {problem}");
+        tracing::debug!("a TLS handshake failed: {problem}");
         None
     }
 }
@@ -94,10 +94,10 @@ impl Files {
                 Ok(None) => {}
                 Ok(Some(configuration)) => {
                     shown.send_replace(configuration);
-                    tracing::info!("clients are shown the new certificate");
+                    tracing::info!("serving the new certificate");
                 }
                 Err(error) => {
-                    tracing::error!("the certificate stays as it was: {error:#}");
+                    tracing::error!("keeping the current certificate: {error:#}");
                 }
             }
         }

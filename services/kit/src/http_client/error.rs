@@ -16,7 +16,7 @@ pub enum HttpError {
     #[error("did not answer within {0:?}")]
     TimedOut(Duration),
     /// It has the request, but not all of its answer came.
-    #[error("broke off its answer: {0}")]
+    #[error("interrupted its response: {0}")]
     BrokenOff(String),
     /// It has the request, and answered more bytes than are taken.
     #[error("answered more than {0} bytes")]

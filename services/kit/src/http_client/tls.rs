@@ -20,7 +20,7 @@ pub(super) fn trusting_this_machine() -> anyhow::Result<ClientConfig> {
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     ensure!(
         taken > 0,
-        "this machine trusts no authority (Debian: apt-get install ca-certificates)"
+        "this machine has no CA certificates (Debian: apt-get install ca-certificates)"
     );
     Ok(trusting(roots))
 }

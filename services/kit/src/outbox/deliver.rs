@@ -25,7 +25,7 @@ pub(super) async fn deliver<H: OutboxHandler>(
     tokio::select! {
         biased;
         () = hold.lost() => {
-            tracing::warn!(topic = H::TOPIC, id, "lost the lease of message {id}; whoever has it now delivers it");
+            tracing::warn!(topic = H::TOPIC, id, "lost the lease of message {id}; its new owner will deliver it");
             Outcome::Lost
         }
         outcome = attempt(worker, row) => outcome,
@@ -62,7 +62,7 @@ async fn attempt<H: OutboxHandler>(worker: &Worker<H>, row: Row) -> Outcome {
 fn decode<M: serde::de::DeserializeOwned>(row: Row, attempt: u32) -> Result<Delivery<M>, String> {
     let mut json = serde_json::Deserializer::from_str(&row.payload);
     let message = serde_path_to_error::deserialize(&mut json)
-        .map_err(|error| format!("the payload is no message of this topic: {error}"))?;
+        .map_err(|error| format!("the payload is invalid for this topic: {error}"))?;
     Ok(Delivery {
         id: row.id,
         key: row.key,

@@ -55,7 +55,12 @@ pub(super) fn failed(topic: &'static str, failure: &Failure, buried: bool) {
     let (id, error) = (failure.lease.id, failure.error.as_str());
     if buried {
         counter!("devart_outbox_buried_total", "topic" => topic).increment(1);
-        tracing::error!(topic, id, error, "buried message {id} of {topic}: {error}");
+        tracing::error!(
+            topic,
+            id,
+            error,
+            "dead-lettered message {id} of {topic}: {error}"
+        );
     } else {
         counter!("devart_outbox_retried_total", "topic" => topic).increment(1);
         tracing::warn!(

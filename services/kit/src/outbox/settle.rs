@@ -85,7 +85,7 @@ async fn acknowledge<H: OutboxHandler>(
         let count = delivered.len() - gone.len();
         tracing::info!(
             topic = H::TOPIC,
-            "{count} delivered messages were not ours any more"
+            "{count} delivered messages had lost their lease"
         );
     }
     for settled in batch {
@@ -102,7 +102,7 @@ async fn fail<H: OutboxHandler>(worker: &Worker<H>, batch: &[Settled]) -> Result
         return Ok(());
     }
     let max_attempts = worker.options.max_attempts;
-    let taken_down = until_done(H::TOPIC, "take down failures of", || {
+    let taken_down = until_done(H::TOPIC, "record failures of", || {
         worker.store.fail(&failures, max_attempts)
     })
     .await?;

@@ -49,7 +49,7 @@ pub(super) struct Rounds<R> {
 /// Why a round came to nothing.
 #[derive(Debug, thiserror::Error)]
 enum RoundError {
-    #[error("the database refuses or is away: {0}")]
+    #[error("the database returned an error or is unreachable: {0}")]
     Database(#[from] sqlx::Error),
     #[error("{0}")]
     Runner(#[from] RunnerError),
@@ -244,7 +244,7 @@ impl<R: Runner> Rounds<R> {
         }
         if let Err(error) = self.tell(&news).await {
             // The next round sees it again.
-            tracing::warn!(%error, "cannot tell what became of sandboxes: {error}");
+            tracing::warn!(%error, "cannot record the status of sandboxes: {error}");
         }
         self.lead.is_in_doubt() || news.iter().any(|it| it.phase == Phase::Running)
     }
@@ -265,7 +265,7 @@ impl<R: Runner> Rounds<R> {
         self.errands.give_up().await;
         let ended = self.runner.stop().await;
         if let Err(error) = self.store.report(&ended).await {
-            tracing::warn!(%error, "cannot tell that sandboxes have ended: {error}");
+            tracing::warn!(%error, "cannot record that sandboxes have ended: {error}");
         }
     }
 }

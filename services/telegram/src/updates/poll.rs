@@ -82,7 +82,7 @@ impl Poller {
                 Ok(true) => pauses = Pauses::new(FIRST_PAUSE, LONGEST_PAUSE),
                 Ok(false) => sleep(BETWEEN_TURNS).await,
                 Err(error) => {
-                    tracing::warn!("cannot ask Telegram for news: {error:#}");
+                    tracing::warn!("cannot poll Telegram for updates: {error:#}");
                     sleep(pauses.after(Duration::ZERO)).await;
                 }
             }
@@ -102,7 +102,7 @@ impl Poller {
         }
         match self.bot.news(self.offset, self.wait).await {
             Answer::Accepted(Value::Array(updates)) => self.take(&updates).await?,
-            Answer::Accepted(_) => bail!("Telegram's answer is no list"),
+            Answer::Accepted(_) => bail!("the Telegram response is not a list"),
             Answer::Limited { error, after } => {
                 sleep(after.unwrap_or_default()).await;
                 bail!(error);
@@ -126,7 +126,7 @@ impl Poller {
         let next = newest.map_or(0, |id| id.saturating_add(1));
         let previous = std::mem::replace(&mut self.offset, next);
         if !updates.is_empty() && (newest.is_none() || next == previous) {
-            bail!("Telegram tells the same again, or without its number");
+            bail!("Telegram sent a repeated update, or one without an ID");
         }
         Ok(())
     }

@@ -53,7 +53,7 @@ impl Webhook {
         loop {
             let why = match bot.open_webhook(&url).await {
                 Answer::Accepted(_) => {
-                    tracing::info!("Telegram calls with what people do");
+                    tracing::info!("the Telegram webhook is registered");
                     return;
                 }
                 Answer::Limited { error, .. } | Answer::Failed { error } => error,
@@ -85,7 +85,7 @@ async fn receive(State(webhook): State<Arc<Webhook>>, request: Request) -> Statu
     match webhook.intake.take(&update).await {
         Ok(()) => StatusCode::OK,
         Err(error) => {
-            tracing::warn!(%error, "an update is not done, Telegram tells it again: {error}");
+            tracing::warn!(%error, "an update failed, and Telegram will resend it: {error}");
             StatusCode::SERVICE_UNAVAILABLE
         }
     }

@@ -304,7 +304,7 @@ fn calculate<'c>(operation: Operation, left: &Operand, right: &Operand) -> Given
     }
     let (Some(one), Some(other)) = (left.number(), right.number()) else {
         let (left, right) = (left.kind(), right.kind());
-        let problem = format!("{left} and {right} cannot be reckoned with");
+        let problem = format!("{left} and {right} cannot be used in arithmetic");
         return Err(ExpressionError::Fails(problem));
     };
     let result = number::calculate(operation, one, other);

@@ -135,9 +135,9 @@ fn of_number<'c>(
     let kind = value.kind();
     let named = || value.text()?.trim().parse().ok();
     let number: Option<Number> = value.number().cloned().or_else(named);
-    let number = number
-        .filter(|it| it.as_f64().is_some())
-        .ok_or_else(|| ExpressionError::Fails(format!("{kind} is no number: {name} needs one")))?;
+    let number = number.filter(|it| it.as_f64().is_some()).ok_or_else(|| {
+        ExpressionError::Fails(format!("{kind} is not a number: {name} needs one"))
+    })?;
     let result = match name {
         "int" => number::round(&number, 0, RoundingStrategy::ToZero),
         "abs" => number.to_string().trim_start_matches('-').parse().ok(),
@@ -252,7 +252,7 @@ fn sum<'c>(scope: &Evaluation<'c>, start: Operand<'c>, items: List<'c>) -> Given
             None => {
                 let kind = item.kind();
                 Err(ExpressionError::Fails(format!(
-                    "a sum is of numbers, not of {kind}"
+                    "sum needs numbers, not {kind}"
                 )))
             }
         }
@@ -296,7 +296,7 @@ fn sorted<'c>(
     let mut kinds = by.iter().filter(|it| !it.is_null()).map(Operand::kind);
     let first = kinds.next().unwrap_or("a number");
     if !matches!(first, "a number" | "a text") || kinds.any(|kind| kind != first) {
-        let problem = "only numbers have an order, or only texts".to_owned();
+        let problem = "values to be ordered must be all numbers or all strings".to_owned();
         return Err(ExpressionError::Fails(problem));
     }
     let bytes: usize = by

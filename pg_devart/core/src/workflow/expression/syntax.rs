@@ -34,7 +34,7 @@ fn check(expression: &Expr, depth: usize) -> Result<(), ExpressionError> {
     }
     match expression {
         Expr::Call(_) => {
-            return refuse("it calls something, and there are only filters".to_owned());
+            return refuse("function calls are not supported, only filters".to_owned());
         }
         Expr::Filter(it) if !filter::NAMES.contains(&it.name) => {
             return refuse(format!("there is no filter {}", it.name));
