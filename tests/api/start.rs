@@ -42,7 +42,7 @@ async fn a_setting_that_would_let_in_anybody_or_nobody_is_refused_by_name() -> R
         ),
         (
             &[("SUPABASE_JWT_SECRET", DEMO)],
-            "SUPABASE_JWT_SECRET is known",
+            "SUPABASE_JWT_SECRET is a well-known",
         ),
         (&[("API_JWT_ALGORITHM", "ES256")], "API_JWT_SIGNING_KEY"),
         (&[("API_JWT_ALGORITHM", "none")], "JWT_ALGORITHM"),

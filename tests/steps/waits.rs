@@ -92,7 +92,7 @@ async fn a_task_does_not_wait_while_one_of_its_steps_runs() -> Result<()> {
             .execute(&db.owner)
             .await;
         assert_eq!(sqlstate(&refused), "55000", "{function}");
-        assert!(refusal(refused).contains("step summary still runs"));
+        assert!(refusal(refused).contains("step summary is still running"));
     }
     // What is over already costs nothing to ask.
     emit(&db.owner, "told", json!(1)).await?;

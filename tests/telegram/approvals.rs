@@ -462,7 +462,10 @@ async fn a_step_for_once_is_asked_about_with_all_that_is_in_its_task() -> Result
     let asked = it.chat(GROUP);
     let whole = |it: &&Message| it.text.contains("\nmail 10 people\n");
     let short = asked.iter().find(whole).context("the short one")?;
-    assert!(short.text.contains("\nmail: It began"), "{short:?}");
+    assert!(
+        short.text.contains("\nmail: This step was interrupted"),
+        "{short:?}"
+    );
     assert!(asks(short), "{short:?}");
     let long = asked.iter().find(|it| !whole(it)).context("the long one")?;
     assert_eq!(long.buttons.len(), 2, "{long:?}");

@@ -90,7 +90,7 @@ async fn apply_refuses_a_wrong_expression_with_its_line() -> Result<()> {
         (
             "tasks.a.result.x",
             "tasks.c.result.x",
-            "tasks.c, which is not before it",
+            "tasks.c, which it does not depend on",
         ),
     ] {
         let file = folder.write("fees.yaml", WORKFLOW.replace(right, wrong))?;

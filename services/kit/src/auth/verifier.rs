@@ -82,7 +82,7 @@ impl Verifier {
             }
             (Some(Role::DevartAgent), Some(id)) => (agent(id, &claims)?, Role::DevartAgent),
             _ => {
-                return Err(AuthError::refused("the token names no user and no agent"));
+                return Err(AuthError::refused("the token names no person and no agent"));
             }
         };
         Ok((identity, Caller::new(role, &Value::Object(claims))))
