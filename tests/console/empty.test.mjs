@@ -19,6 +19,8 @@ const places = {
   "/schedules": ["No schedules yet", "mornings"],
   "/agents": ["No agents yet", "worker"],
   "/sandboxes": ["No sandboxes yet"],
+  "/models": ["No models yet", "qwen3"],
+  "/calls": ["No model calls yet"],
   "/services": ["No services yet", "my-model"],
   "/services?tab=budgets": ["No additional budgets", "$100.00"],
   "/costs": ["No spending in this period"],

@@ -12,6 +12,8 @@ const pages = {
   d: "Schedules",
   a: "Agents",
   b: "Sandboxes",
+  e: "Models",
+  l: "Calls",
   s: "Services",
   c: "Costs",
   k: "Knowledge",
@@ -24,7 +26,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Costs", "Grafana", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Models", "Costs", "Grafana", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

@@ -42,7 +42,7 @@ const isLast = part === parts;
 const onlyOnce = { skip: !isLast };
 
 /** What these pages show has no page of its own. Each other one lists something that has. */
-const WHOLE = ["/", "/inbox", "/costs", "/grafana", "/settings"];
+const WHOLE = ["/", "/inbox", "/models", "/costs", "/grafana", "/settings"];
 
 makeHistory();
 makeThings();

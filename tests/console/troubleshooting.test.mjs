@@ -29,6 +29,18 @@ test("each failed attempt shows its error, with the traceback preformatted", asy
   await page.getByRole("main").getByText("$0.0042").waitFor();
 });
 
+test("tasks and agents are found by the short ids that the console shows", async () => {
+  await page.goto("/tasks?view=table");
+  await row("Not needed").waitFor();
+  await page.getByRole("searchbox").fill(task.slice(-8));
+  await row("Not needed").waitFor({ state: "detached" });
+  await row("Parse the invoice").waitFor();
+  await page.getByRole("button", { name: "Search or jump to" }).click();
+  await page.getByRole("dialog").getByRole("combobox").fill(sql("select id from devart.agents").slice(-8));
+  await page.getByRole("option", { name: "Agent" }).click();
+  await page.getByRole("heading", { name: "clerk" }).waitFor();
+});
+
 test("the board and the overview count the same failed tasks", async () => {
   await page.goto("/tasks");
   await page.getByRole("region", { name: "Cancelled" }).getByText("Not needed").waitFor();

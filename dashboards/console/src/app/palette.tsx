@@ -130,6 +130,8 @@ function useFound(words: string): Found[] {
     enabled: isSearched,
     placeholderData: (before) => before,
   });
+  const isId = /^[\da-f]{8}$/i.test(typed);
+  const ids = useQuery({ ...apiQuery("/api/ids/{short_id}", { path: { short_id: typed } }), enabled: isId }).data;
   const isOld = wanted !== typed || tasks.isPlaceholderData;
   return useMemo(() => {
     const fitting = commands.filter((command) => fits(command.title, typed));
@@ -143,8 +145,15 @@ function useFound(words: string): Found[] {
       isOld,
       run: () => open("task", task.id),
     }));
-    return [...grouped, ...found];
-  }, [commands, typed, isOld, isSearched, tasks.data, open]);
+    // Tasks are found by their id above.
+    const others = (ids?.items ?? []).filter(({ kind }) => kind !== "task" && detailsOf(kind));
+    const named = others.map(({ kind, id }) => ({
+      title: `${texts.kinds[kind] ?? kind} ${id.slice(-8)}`,
+      group: texts.paletteIds,
+      run: () => open(kind, id),
+    }));
+    return [...grouped, ...found, ...named];
+  }, [commands, typed, isOld, isSearched, tasks.data, ids, open]);
 }
 
 /** Whether each word begins a word of the title. */

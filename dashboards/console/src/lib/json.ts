@@ -102,6 +102,8 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "outcome",
   "payload",
   "payload_template",
+  "request",
+  "response",
   "result",
   "schema",
   "usage",

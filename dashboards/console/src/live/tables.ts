@@ -25,7 +25,7 @@ interface Shown {
 export const shownBy: Record<LiveTable, Shown> = {
   tasks: { rows: "tasks", derived: ["inbox", "overview", "workflow-runs", "agents"] },
   agents: { rows: "agents", derived: ["overview"] },
-  service_registry: { rows: "services", derived: ["overview"] },
+  service_registry: { rows: "services", derived: ["overview", "models"] },
   budgets: { rows: "budgets", derived: ["overview"] },
   approvals: { rows: "approvals", derived: ["inbox", "overview"] },
   stops: { rows: "stop", derived: ["overview", "inbox"] },
@@ -50,6 +50,7 @@ const followedFor: Record<Resource, readonly LiveTable[]> = {
   "workflow-runs": ["workflow_runs", "tasks"],
   agents: ["agents"],
   services: ["service_registry"],
+  models: ["service_registry"],
   budgets: ["budgets"],
   approvals: ["approvals"],
   stop: ["stops"],

@@ -1,6 +1,8 @@
 import type { PageDefinition } from "@/routing/registry";
 import { agents } from "./agents";
 import { sandboxes } from "./sandboxes";
+import { calls } from "./calls";
+import { models } from "./models";
 import { costs } from "./costs";
 import { services } from "./services";
 import { inbox } from "./inbox";
@@ -27,6 +29,8 @@ export const pages: readonly PageDefinition[] = [
   schedules,
   agents,
   sandboxes,
+  models,
+  calls,
   services,
   costs,
   knowledge,

@@ -124,12 +124,13 @@ function whoSpent(it: Payload): string {
 
 function subject(it: Payload): string {
   const scope = text(it.scope);
+  if (scope === "total") return "This installation";
   return text(it.service) || `The ${scopes[scope] ?? "budget"} ${text(it.scope_id).slice(-8)}`;
 }
 
 function about(kind: string, id: unknown): Pick<Told, "about"> {
   // Budgets call people users.
-  return typeof id === "string" ? { about: { kind: kind === "user" ? "person" : kind, id } } : {};
+  return typeof id === "string" && kind !== "total" ? { about: { kind: kind === "user" ? "person" : kind, id } } : {};
 }
 
 function text(value: unknown): string {

@@ -82,9 +82,7 @@ export const texts = {
   stay: "Stay signed in",
   paletteIds: "Matching ID",
   kinds: {
-    task: "Task",
     run: "Run",
-    approval: "Approval",
     agent: "Agent",
     service: "Service",
     sandbox: "Sandbox",

@@ -22,6 +22,7 @@ export const texts = {
     budgets: "budget",
     knowledge_base: "document",
     marketplace_items: "marketplace item",
+    models: "model",
     schedules: "schedule",
     service_account_keys: "service account key",
     service_accounts: "service account",

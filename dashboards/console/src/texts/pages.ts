@@ -4,6 +4,8 @@ export const texts = {
   sandboxes: { title: "Sandboxes", about: "Isolated environments for untrusted code" },
   costs: { title: "Costs", about: "Spending, forecasts and the ledger" },
   services: { title: "Services", about: "Paid services, with their budgets and prices" },
+  models: { title: "Models", about: "Models that agents call through the gateway" },
+  calls: { title: "Calls", about: "Model calls, with their messages, tokens and cost" },
   inbox: { title: "Inbox", about: "Approvals and failures that need a decision" },
   overview: { title: "Overview" },
   tasks: { title: "Tasks", about: "Units of work for agents" },

@@ -152,13 +152,16 @@ export const texts = {
   priceActions: (unit: string) => `Actions for ${unit}`,
 
   scope: "Scope",
+  allSpending: "All spending",
   scopes: {
+    total: "Total",
     agent: "Agent",
     task: "Task",
     run: "Workflow run",
     user: "User",
   },
   scopeHints: {
+    total: "Limits the combined spending on all models and services.",
     agent: "Limits everything the agent spends.",
     task: "Limits the task and its child tasks.",
     run: "Limits the run's tasks and their child tasks.",

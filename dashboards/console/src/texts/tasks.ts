@@ -206,6 +206,8 @@ export const texts = {
   earlier: "Only the latest 500 entries are shown. See History for the rest.",
   attempt: (attempt: number) => `Attempt ${attempt}`,
   by: "by",
+  moreCalls: "Only the latest 200 model calls are shown.",
+  allCalls: "View all calls",
   moreChildren: "Only the first 200 child tasks are shown.",
   tries: "Started",
   setAside: "Reserved",

@@ -50,6 +50,10 @@ export const texts = {
   ends: "Expires",
   cost: "Cost",
   exactly: (usd: string) => `Exactly ${usd}`,
+  totalBudget: "Total budget",
+  noTotalBudget: "No limit on combined spending.",
+  manageBudgets: "Manage budgets",
+  resets: "Resets",
   traceback: "Traceback",
   period: "Period",
   periods: {

@@ -3,6 +3,7 @@ import { EntityLink, PageLink } from "@/app";
 import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { Badge, Card, ForecastTime, MoneyBar, Time } from "@/ui";
+import { TotalBudget } from "@/ui/total-budget";
 import type { Limit } from "./types";
 
 const MOST_LIMITS = 4;
@@ -23,6 +24,9 @@ export function Budgets({ limits, forecast }: BudgetsProps) {
         </PageLink>
       }
     >
+      <div className="mb-4 empty:hidden">
+        <TotalBudget isOptional />
+      </div>
       {limits.length === 0 && <p className="text-sm text-muted">{texts.noLimits}</p>}
       <ul className="flex flex-col gap-4">
         {limits.slice(0, MOST_LIMITS).map((limit) => {

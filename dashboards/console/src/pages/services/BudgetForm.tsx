@@ -19,7 +19,7 @@ import { Whose } from "./Whose";
 
 type Scope = Schemas["BudgetScope"];
 
-const scopes = (["agent", "task", "run", "user"] as const).map((value) => ({
+const scopes = (["total", "agent", "task", "run", "user"] as const).map((value) => ({
   value,
   label: texts.scopes[value],
 }));
@@ -36,8 +36,8 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
   const [initial] = useState(() => valuesOf(budget));
   const form = useForm({
     initial,
-    check: ({ scope_id, budget_usd, alert_thresholds }) => ({
-      scope_id: scope_id === null ? texts.whoseMissing : undefined,
+    check: ({ scope, scope_id, budget_usd, alert_thresholds }) => ({
+      scope_id: scope_id === null && scope !== "total" ? texts.whoseMissing : undefined,
       budget_usd: budget_usd === null ? texts.limitMissing : undefined,
       alert_thresholds: parsePercentages(alert_thresholds) ? undefined : texts.thresholdsWrong,
     }),
@@ -48,7 +48,7 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
         return api.put("/api/budgets/{id}", { path: { id: budget.id }, body, key });
       }
       const { scope, scope_id } = values;
-      return api.post("/api/budgets", { body: { scope, scope_id: scope_id ?? "", ...wanted }, key });
+      return api.post("/api/budgets", { body: { scope, ...(scope_id && { scope_id }), ...wanted }, key });
     },
     touches: ["budgets"],
     done: budget ? texts.saved : texts.budgetAdded,
@@ -77,9 +77,11 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
               />
             )}
           </Field>
-          <Field form={form} name="scope_id" label={texts.whose}>
-            {(bind) => <Combobox key={scope} {...bind} load={(words) => find(scope, words)} />}
-          </Field>
+          {scope !== "total" && (
+            <Field form={form} name="scope_id" label={texts.whose}>
+              {(bind) => <Combobox key={scope} {...bind} load={(words) => find(scope, words)} />}
+            </Field>
+          )}
         </div>
       )}
       <div className="grid gap-4 sm:grid-cols-2">
@@ -119,7 +121,7 @@ interface Values {
 
 function valuesOf(budget: Schemas["Budget"] | undefined): Values {
   return {
-    scope: budget?.scope ?? "agent",
+    scope: budget?.scope ?? "total",
     scope_id: budget?.scope_id ?? null,
     budget_usd: budget?.budget_usd ?? null,
     period: budget?.period ?? "none",
@@ -141,7 +143,7 @@ function limitsOf(values: Values) {
 }
 
 /** Those whose budget it may be, by name. */
-async function find(scope: Scope, words: string): Promise<Option[]> {
+async function find(scope: Exclude<Scope, "total">, words: string): Promise<Option[]> {
   const has = (name: string) => name.toLowerCase().includes(words.trim().toLowerCase());
   switch (scope) {
     case "agent": {

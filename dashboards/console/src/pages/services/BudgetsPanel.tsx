@@ -23,7 +23,7 @@ import { Whose } from "./Whose";
 
 type Budget = Schemas["Budget"];
 
-const scopes = (["agent", "task", "run", "user"] as const).map((value) => ({
+const scopes = (["total", "agent", "task", "run", "user"] as const).map((value) => ({
   value,
   label: texts.scopes[value],
 }));
@@ -146,7 +146,9 @@ function Change({ budget }: { budget: Budget }) {
   });
   const ask = async () => {
     const isSure = await confirm({
-      title: texts.deleteBudgetTitle(budget.name ?? budget.scope_id.slice(-8)),
+      title: texts.deleteBudgetTitle(
+        budget.scope === "total" ? texts.allSpending.toLowerCase() : (budget.name ?? budget.scope_id.slice(-8)),
+      ),
       body: texts.deleteBudgetBody(formatMoney(budget.spent_usd)),
       action: texts.deleteBudget,
     });

@@ -1,6 +1,7 @@
 import type { Schemas } from "@/api";
 import { texts } from "@/texts/tasks";
 import { type Span, type State, taskMark, taskWord } from "@/ui";
+import { callMark, callTitle, type ModelCall } from "@/ui/model-call";
 import { isFinished } from "./task";
 
 type Timeline = Schemas["Timeline"];
@@ -15,19 +16,22 @@ const stepStates: Partial<Record<string, State>> = {
 };
 
 /**
- * A task's time as bars: what it waited for, its attempts, in each the steps that began in it, then its
+ * A task's time as bars: what it waited for, its attempts, in each its steps and model calls, then its
  * children. What ended in an instant has no bar.
  */
-export function spansOf(timeline: Timeline): Span[] {
-  const steps = new Set(timeline.steps);
+export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = []): Span[] {
+  const parts = new Set(
+    [
+      ...timeline.steps.map((step) => ({ attempt: step.attempt, span: spanOfStep(step) })),
+      ...calls.map((call) => ({ attempt: call.attempt, span: spanOfCall(call) })),
+    ].sort((one, other) => new Date(one.span.start).getTime() - new Date(other.span.start).getTime()),
+  );
   const phases = timeline.phases
     .filter((phase) => !isFinished(phase.status))
     .flatMap((phase) => {
       const isAttempt = phase.status === "IN_PROGRESS";
-      const inside = isAttempt
-        ? timeline.steps.filter((step) => steps.has(step) && step.attempt === phase.attempt)
-        : [];
-      for (const step of inside) steps.delete(step);
+      const inside = isAttempt ? [...parts].filter(({ attempt }) => attempt === phase.attempt) : [];
+      for (const part of inside) parts.delete(part);
       const next = timeline.phases[timeline.phases.indexOf(phase) + 1];
       const span: Span = {
         id: `phase:${phase.id}`,
@@ -38,7 +42,7 @@ export function spansOf(timeline: Timeline): Span[] {
         cost: phase.spent_usd,
         held: phase.held_usd,
       };
-      return [span, ...inside.map((step) => spanOfStep(step, 1))];
+      return [span, ...inside.map((part) => ({ ...part.span, depth: 1 }))];
     });
   const children = timeline.children.map((child) => ({
     id: `task:${child.id}`,
@@ -49,10 +53,10 @@ export function spansOf(timeline: Timeline): Span[] {
     cost: child.spent_usd,
     held: child.held_usd,
   }));
-  return [...phases, ...[...steps].map((step) => spanOfStep(step, 0)), ...children];
+  return [...phases, ...[...parts].map((part) => part.span), ...children];
 }
 
-function spanOfStep(step: Step, depth: number): Span {
+function spanOfStep(step: Step): Span {
   const isWait = step.effect === "wait";
   return {
     id: `step:${step.key}`,
@@ -60,8 +64,18 @@ function spanOfStep(step: Step, depth: number): Span {
     start: step.started_at,
     end: step.finished_at,
     state: isWait && step.status !== "FAILED" ? "waiting" : (stepStates[step.status] ?? "off"),
-    depth,
     cost: step.cost_usd,
+  };
+}
+
+function spanOfCall(call: ModelCall): Span {
+  return {
+    id: `call:${call.id}`,
+    label: callTitle(call),
+    start: call.created_at,
+    end: call.outcome === "running" ? null : Date.parse(call.created_at) + (call.duration_ms ?? 0),
+    state: callMark(call),
+    cost: call.cost_usd,
   };
 }
 

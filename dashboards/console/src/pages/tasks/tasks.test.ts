@@ -82,6 +82,13 @@ it("a timeline has the steps in their attempts, and no bar for what ended in an 
     ["phase:4", "done", 0],
     ["step:read", "done", 1],
   ]);
+
+  const call = (id: string, attempt: number, second: number) =>
+    ({ id, attempt, created_at: at(second), outcome: "succeeded" }) as Schemas["ModelCall"];
+  const withCalls = spansOf(timeline, [call("c", 2, 4.5), call("b", 2, 3.9), call("a", 1, 2)]);
+  expect(withCalls.map(({ id }) => id).join(" ")).toBe(
+    "phase:1 phase:2 call:a phase:3 phase:4 call:b step:read call:c",
+  );
 });
 
 it("each failed attempt has its error, also one that repeats the previous error", () => {

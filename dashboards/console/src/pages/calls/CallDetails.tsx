@@ -1,0 +1,152 @@
+import { useState } from "react";
+import { type Answer, apiQuery, useQuery } from "@/api";
+import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
+import { texts } from "@/texts/calls";
+import {
+  Badge,
+  Button,
+  Callout,
+  ErrorText,
+  formatCount,
+  formatDuration,
+  Json,
+  KeyValues,
+  Mark,
+  Money,
+  Time,
+} from "@/ui";
+import { callMark, callTitle, callWord, usageOf } from "@/ui/model-call";
+import { requestMessages, responseMessages } from "./conversation";
+import { MessageList } from "./MessageList";
+
+type Call = Answer<"/api/model-calls/{id}", "get">;
+
+const POLL_MS = 2_000;
+
+/** One model call: what was sent and answered, with its tokens and cost. */
+export default function CallDetails({ id }: DetailsProps) {
+  const call = useQuery({
+    ...apiQuery("/api/model-calls/{id}", { path: { id } }),
+    refetchInterval: ({ state }) => state.data?.outcome === "running" && POLL_MS,
+  });
+  return (
+    <Details<Call>
+      query={call}
+      title={callTitle}
+      mark={(found) => <Mark state={callMark(found)} title={callWord(found)} />}
+      subtitle={(found) => (
+        <>
+          <span>{callWord(found)}</span>
+          {found.streamed && <Badge>{texts.streamed}</Badge>}
+          <Time at={found.created_at} />
+        </>
+      )}
+    >
+      {(found) => (
+        <>
+          <Notes call={found} />
+          <Facts call={found} />
+          {found.request == null ? (
+            <p className="text-sm text-muted">{found.outcome === "running" ? texts.stillRunning : texts.noBodies}</p>
+          ) : (
+            <Conversation call={found} />
+          )}
+        </>
+      )}
+    </Details>
+  );
+}
+
+function Notes({ call }: { call: Call }) {
+  return (
+    <>
+      {call.error && (
+        <Callout tone="failed" title={callWord(call)}>
+          <ErrorText error={call.error} />
+        </Callout>
+      )}
+      {call.replayed && (
+        <Callout tone="info" title={texts.replayedTitle}>
+          {call.replay_of && (
+            <EntityLink kind="call" id={call.replay_of} className="text-accent-ink">
+              {texts.original}
+            </EntityLink>
+          )}
+        </Callout>
+      )}
+      {call.estimated && <Callout tone="person" title={texts.estimatedTitle} />}
+      {call.partly_priced && <Callout tone="person" title={texts.partlyPricedTitle} />}
+      {call.cut_by_cap && <Callout tone="person" title={texts.cutTitle(call.output_cap)} />}
+    </>
+  );
+}
+
+function Facts({ call }: { call: Call }) {
+  const usage = usageOf(call).map(([unit, count]) => `${formatCount(count)} ${texts.units[unit] ?? unit}`);
+  const reasoning = call.reasoning_tokens ? ` ${texts.reasoning(call.reasoning_tokens)}` : "";
+  return (
+    <KeyValues
+      items={[
+        [texts.cost, <Money key="" usd={call.cost_usd} />],
+        usage.length > 0 && [texts.usage, usage.join(", ") + reasoning],
+        [
+          texts.model,
+          <>
+            <EntityLink kind="service" id={call.service_id}>
+              {call.model_used}
+            </EntityLink>
+            {call.model_asked !== call.model_used && (
+              <span className="text-muted"> {texts.fallbackFor(call.model_asked)}</span>
+            )}
+          </>,
+        ],
+        call.task_id && [texts.task, <TaskLink key="" id={call.task_id} />],
+        call.attempt != null && [texts.attempt, call.attempt],
+        [texts.agent, <EntityLink key="" kind="agent" id={call.agent_id} />],
+        call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],
+        call.first_byte_ms != null && [texts.firstByte, formatDuration(call.first_byte_ms)],
+      ]}
+    />
+  );
+}
+
+function TaskLink({ id }: { id: string }) {
+  const task = useQuery(apiQuery("/api/tasks/{id}", { path: { id } })).data;
+  return (
+    <EntityLink kind="task" id={id}>
+      {task?.title ?? <EntityName kind="task" id={id} />}
+    </EntityLink>
+  );
+}
+
+function Conversation({ call: { request, response, known_messages } }: { call: Call }) {
+  const { earlier, fresh } = requestMessages(request, known_messages);
+  const reply = responseMessages(response);
+  // A repeated request has nothing new.
+  const [showsAll, setShowsAll] = useState(fresh.length === 0);
+  const isPartial = earlier.length > 0 && !showsAll;
+  return (
+    <>
+      <Section
+        title={isPartial ? texts.newMessages : texts.messages}
+        actions={
+          isPartial && (
+            <Button kind="quiet" size="sm" onClick={() => setShowsAll(true)}>
+              {texts.earlier(earlier.length)}
+            </Button>
+          )
+        }
+      >
+        <MessageList label={texts.messages} messages={isPartial ? fresh : [...earlier, ...fresh]} />
+      </Section>
+      {reply.length > 0 && (
+        <Section title={texts.reply}>
+          <MessageList label={texts.reply} messages={reply} />
+        </Section>
+      )}
+      <Section title={texts.raw}>
+        <Json value={{ request, response }} open={1} />
+      </Section>
+    </>
+  );
+}

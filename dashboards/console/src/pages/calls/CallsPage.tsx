@@ -1,0 +1,128 @@
+import { api } from "@/api";
+import { choice, entity, EntityLink, FilterBar, Page, PageLink, useFilters } from "@/app";
+import { useList } from "@/live";
+import { texts } from "@/texts/calls";
+import {
+  Badge,
+  type Column,
+  Count,
+  DataTable,
+  devartCommand,
+  EmptyState,
+  formatDuration,
+  Mark,
+  Money,
+  Time,
+} from "@/ui";
+import { findAgents } from "@/ui/find-agents";
+import { findTasks } from "@/ui/find-tasks";
+import { callMark, callWord, type ModelCall, tokensOf } from "@/ui/model-call";
+
+const fields = {
+  service_id: entity(texts.model, "service", findModels),
+  agent_id: entity(texts.agent, "agent", findAgents),
+  task_id: entity(texts.task, "task", findTasks),
+  outcome: choice(
+    texts.outcome,
+    Object.entries(texts.outcomes).map(([value, label]) => ({ value, label })),
+  ),
+};
+
+export default function CallsPage() {
+  const filters = useFilters(fields);
+  const calls = useList("/api/model-calls", { query: filters.values });
+  return (
+    <Page title={texts.title}>
+      <FilterBar filters={filters} views="calls" />
+      <DataTable
+        label={texts.title}
+        list={calls}
+        columns={columns}
+        opens="call"
+        rowTone={(call) => (callMark(call) === "failed" ? "failed" : undefined)}
+        empty={
+          <EmptyState
+            title={texts.none}
+            command={devartCommand("demo")}
+            action={<PageLink to="/models">{texts.toModels}</PageLink>}
+          >
+            {texts.noneBody}
+          </EmptyState>
+        }
+      />
+    </Page>
+  );
+}
+
+async function findModels(words: string) {
+  const { items } = await api.get("/api/models", { query: { limit: 200 } });
+  const fitting = items.filter(({ name }) => name.toLowerCase().includes(words.trim().toLowerCase()));
+  return fitting.map(({ id, name }) => ({ value: id, label: name }));
+}
+
+const columns: Column<ModelCall>[] = [
+  {
+    id: "model",
+    header: texts.model,
+    width: "minmax(180px, 2fr)",
+    phone: "title",
+    cell: (call) => (
+      <span className="flex min-w-0 items-center gap-2">
+        <Mark state={callMark(call)} label={call.model_used} title={callWord(call)} />
+        {call.outcome !== "succeeded" && <Badge>{callWord(call)}</Badge>}
+        {call.replayed && <Badge tone="violet">{texts.replayed}</Badge>}
+      </span>
+    ),
+  },
+  {
+    id: "agent",
+    header: texts.agent,
+    width: "minmax(110px, 1fr)",
+    from: 760,
+    cell: ({ agent_id, agent }) => (
+      <EntityLink kind="agent" id={agent_id}>
+        {agent}
+      </EntityLink>
+    ),
+  },
+  {
+    id: "task",
+    header: texts.task,
+    width: "84px",
+    cell: ({ task_id }) => task_id && <EntityLink kind="task" id={task_id} />,
+  },
+  ...(["input", "output"] as const).map(
+    (side): Column<ModelCall> => ({
+      id: side,
+      header: texts[side],
+      width: "104px",
+      align: "right",
+      from: 900,
+      cell: (call) => <Count value={tokensOf(call, side)} />,
+    }),
+  ),
+  {
+    id: "duration",
+    header: texts.duration,
+    width: "80px",
+    align: "right",
+    phone: "detail",
+    cell: ({ duration_ms }) => <span className="tabular">{formatDuration(duration_ms)}</span>,
+  },
+  {
+    id: "cost",
+    header: texts.cost,
+    width: "92px",
+    align: "right",
+    phone: "detail",
+    cell: ({ cost_usd }) => <Money usd={cost_usd} />,
+  },
+  {
+    id: "time",
+    header: texts.time,
+    width: "92px",
+    align: "right",
+    phone: "detail",
+    cell: ({ created_at }) => <Time at={created_at} />,
+  },
+];

@@ -1,0 +1,50 @@
+import { Plus } from "lucide-react";
+import { useState } from "react";
+import { useQuery } from "@/api";
+import { Page, useCommands } from "@/app";
+import { wholeList } from "@/live";
+import { texts } from "@/texts/models";
+import { Async, Button, Card, EmptyState, Skeleton } from "@/ui";
+import { TotalBudget } from "@/ui/total-budget";
+import { Connect } from "./Connect";
+import { ModelForm } from "./ModelForm";
+import { ModelTable } from "./ModelTable";
+
+export default function ModelsPage() {
+  const models = useQuery(wholeList("/api/models"));
+  const [isAdding, setAdding] = useState(false);
+  const [chosen, setChosen] = useState<string | null>(null);
+  const add = () => setAdding(true);
+  useCommands([{ title: texts.add, keys: "c", needs: "admin", run: add }]);
+  const names = models.data?.map(({ name }) => name) ?? [];
+  const shown = names.find((name) => name === chosen) ?? names[0];
+  return (
+    <Page
+      title={texts.title}
+      actions={
+        <Button kind="primary" icon={Plus} needs="admin" keys="c" onClick={add}>
+          {texts.add}
+        </Button>
+      }
+    >
+      <div className="flex flex-col gap-4 pb-6">
+        <Async query={models} skeleton={<Skeleton height={144} />}>
+          {(found) =>
+            found.length === 0 ? (
+              <EmptyState title={texts.none} command={texts.noneCommand}>
+                {texts.noneBody}
+              </EmptyState>
+            ) : (
+              <ModelTable models={found} />
+            )
+          }
+        </Async>
+        <Card>
+          <TotalBudget />
+        </Card>
+        {shown && <Connect names={names} model={shown} onChoose={setChosen} />}
+      </div>
+      {isAdding && <ModelForm names={names} onAdded={setChosen} onClose={() => setAdding(false)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,65 @@
+import { devartCommand, formatMoney } from "@/lib/format";
+
+export const texts = {
+  title: "Models",
+  none: "No models yet",
+  noneBody: "Add a model so that agents can call it through the gateway, within a budget.",
+  noneCommand: devartCommand(
+    ...["model", "add", "local", "--provider", "ollama", "--upstream", "qwen3"],
+    ...["--input-price", "0", "--output-price", "0"],
+  ),
+
+  model: "Model",
+  provider: "Provider",
+  prices: "Price per 1M tokens",
+  pricesOf: (input: number | null | undefined, output: number | null | undefined) =>
+    `${formatMoney(input)} in, ${formatMoney(output)} out`,
+  budget: "Budget",
+  fallback: "Fallback",
+  mock: "Mock",
+  statuses: { ACTIVE: "Active", SUSPENDED: "Suspended", DISABLED: "Disabled" },
+  showCalls: "Calls",
+  remove: "Remove model",
+  removeTitle: (name: string) => `Remove ${name}?`,
+  removeBody: "The gateway rejects calls to this model from now on. Its past calls and charges are kept.",
+  removed: "Model removed",
+
+  add: "Add model",
+  added: "Model added",
+  catalog: "Catalog",
+  catalogHint: "Choose a known model to fill in its provider and prices, or enter them below.",
+  name: "Name",
+  nameHint: "The model name that clients send.",
+  nameMissing: "Enter a name.",
+  nameTaken: "A model with this name already exists.",
+  providerHint: "As configured on the gateway, such as openai.",
+  upstream: "Provider's model name",
+  upstreamHint: "Defaults to the name.",
+  inputPrice: "Input price",
+  outputPrice: "Output price",
+  priceHint: "Per million tokens.",
+  budgetHint: "Leave empty for no limit.",
+  period: "Resets",
+  periods: [
+    { value: "day", label: "Daily" },
+    { value: "week", label: "Weekly" },
+    { value: "month", label: "Monthly" },
+    { value: "none", label: "Never" },
+  ] as const,
+  fallbackHint: "Called when this model is over budget or its provider fails.",
+
+  connect: "Connect a client",
+  clients: {
+    task: "In a task",
+    openai: "OpenAI (Python)",
+    anthropic: "Anthropic (Python)",
+    node: "OpenAI (Node.js)",
+    curl: "curl",
+  },
+  taskHint:
+    "Calls made in a task handler appear in the task's timeline, and are not paid for again after a crash.",
+  keyHint: "Set DEVART_API_KEY to an agent's API key. Provider keys stay on the gateway.",
+  noGateway: "The gateway's URL is not configured",
+  noGatewayBody: "Start devart-gateway and set GATEWAY_URL for the API.",
+  prompt: "Say hello",
+};

@@ -1,0 +1,36 @@
+import { isObject, type Schemas } from "@/api";
+import { texts } from "@/texts/calls";
+import type { State } from "./mark";
+
+export type ModelCall = Schemas["ModelCall"];
+
+const marks: Record<string, State> = { running: "working", succeeded: "done", refused: "person", disconnected: "off" };
+
+export function callMark({ outcome }: Pick<ModelCall, "outcome">): State {
+  return marks[outcome] ?? "failed";
+}
+
+export function callWord({ outcome }: Pick<ModelCall, "outcome">): string {
+  return texts.outcomes[outcome] ?? outcome;
+}
+
+export function callTitle({ model_used, replayed }: Pick<ModelCall, "model_used" | "replayed">): string {
+  return replayed ? texts.replayOf(model_used) : texts.callTo(model_used);
+}
+
+/** Quantities by unit, inputs first. */
+export function usageOf({ usage }: Pick<ModelCall, "usage">): [unit: string, quantity: number][] {
+  const entries = Object.entries(isObject(usage) ? usage : {});
+  const order = Object.keys(texts.units);
+  const place = (unit: string) => (order.includes(unit) ? order.indexOf(unit) : order.length);
+  return entries
+    .map(([unit, quantity]): [string, number] => [unit, Number(quantity)])
+    .sort(([one], [other]) => place(one) - place(other));
+}
+
+/** All input tokens, cached or not, or all output tokens. Null if no usage was recorded. */
+export function tokensOf(call: Pick<ModelCall, "usage">, side: "input" | "output"): number | null {
+  const tokens = usageOf(call).filter(([unit]) => unit.endsWith("_token"));
+  const ofSide = tokens.filter(([unit]) => unit.includes("output") === (side === "output"));
+  return tokens.length === 0 ? null : ofSide.reduce((sum, [, quantity]) => sum + quantity, 0);
+}
