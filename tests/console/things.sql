@@ -38,6 +38,14 @@ select c.* from devart.agents a, devart.claim_next_task(a.id) c where a.name = '
 select devart.settle_charge((devart.reserve_charge(
     s.id, 0.5, task_id => t.task_id, lease_token => t.lease_token) ->> 'hold_id')::uuid, 0.4)
 from in_hand t, devart.service_registry s where s.name = 'big-model';
+select devart.add_model('smart', 'mock', input_price => 1, output_price => 4, budget_usd => 5);
+insert into devart.model_calls (
+    task_id, attempt, agent_id, service_id, model_asked, model_used, route, streamed, outcome, usage,
+    cost_usd, duration_ms)
+select t.task_id, 1, a.id, s.id, s.name, s.name, 'chat', false, 'succeeded',
+       '{"input_token": 1200, "output_token": 300}', 0.0024, 840
+from in_hand t, devart.agents a, devart.service_registry s
+where a.name = 'nightly' and s.name = 'smart';
 select devart.request_approval(t.task_id, t.lease_token, 'rm -r old-notes') from in_hand t;
 select devart.request_grant('command', 'git push origin feature/*', max_uses => 20,
     expires_at => now() + interval '30 days', max_usd => 5);

@@ -94,6 +94,12 @@ const words: Record<string, (it: Payload) => Told> = {
     title: "The sandbox runner is offline",
     more: `The runner ${text(it.runner)} has not reported since ${moment(it.since)}`,
   }),
+  usage_unpriced: (it) => ({
+    state: "person",
+    title: `${text(it.service)} has no price for ${text(it.unit)}`,
+    more: "This usage is not charged until you set a price",
+    ...about("service", it.service_id),
+  }),
   costly_tasks: (it) => ({
     state: "person",
     title: `${text(it.title) || "A task"} has cost ${money(it.cost_usd)}`,

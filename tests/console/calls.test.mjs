@@ -1,0 +1,83 @@
+// With a real gateway in front of the mock provider.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "node:test";
+import { signedIn, sql } from "./surroundings.mjs";
+
+const { GATEWAY_URL } = process.env;
+
+const agent = JSON.parse(sql("select devart.register_agent('writer')"));
+const page = await signedIn("admin", "/models");
+
+test("a model is added, and its snippet makes a metered call when pasted", async () => {
+  await page.getByRole("button", { name: "Add model" }).click();
+  const form = page.getByRole("dialog", { name: "Add model" });
+  await form.getByLabel("Name", { exact: true }).fill("smart");
+  await form.getByRole("button", { name: "Add model" }).click();
+  // The catalog does not know this name.
+  await form.getByRole("alert").waitFor();
+  await form.getByLabel("Provider", { exact: true }).fill("mock");
+  await form.getByLabel("Input price").fill("1");
+  await form.getByLabel("Output price").fill("4");
+  await form.getByLabel("Budget").fill("5");
+  await form.getByRole("button", { name: "Add model" }).click();
+  await page.getByRole("row", { name: "smart" }).getByText("$1.00 in, $4.00 out").waitFor();
+
+  await page.getByRole("tab", { name: "curl" }).click();
+  const snippet = await page.getByRole("tabpanel", { name: "curl" }).locator("pre").innerText();
+  const env = { ...process.env, DEVART_API_KEY: agent.api_key };
+  assert.match(execFileSync("bash", ["-ec", snippet], { env, encoding: "utf8", stdio: "pipe" }), /mock reply/);
+  await page.getByRole("row", { name: "smart" }).getByRole("link", { name: "Calls" }).click();
+  await page.getByRole("row", { name: "writer" }).getByText(/^\$0\.000\d+$/).waitFor();
+});
+
+test("a task's timeline shows its calls, and a call shows its new messages, reply and cost", async () => {
+  const task = sql("select devart.create_task('Check the weather')");
+  const token = sql(`select devart.gateway_token(task_id, lease_token) from devart.claim_next_task('${agent.id}')`);
+  await page.goto(`/tasks/${task}`);
+  const timeline = page.getByRole("list", { name: "Task timeline" });
+  await timeline.getByText("Attempt 1").waitFor();
+
+  const tools = [{ type: "function", function: { name: "get_weather", parameters: { type: "object" } } }];
+  const messages = [{ role: "user", content: "Is it <b>cold</b> in Oslo?" }];
+  const complete = async () => {
+    const response = await fetch(`${GATEWAY_URL}/v1/chat/completions`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+      body: JSON.stringify({ model: "smart", messages, tools }),
+    });
+    assert.equal(response.status, 200);
+    return response.json();
+  };
+  const { message } = (await complete()).choices[0];
+  messages.push(message, { role: "tool", tool_call_id: message.tool_calls[0].id, content: "-3 degrees" });
+  const { usage } = await complete();
+
+  await timeline.getByRole("button", { name: "Call to smart" }).nth(1).click();
+  const call = page.getByRole("complementary");
+  const sent = call.getByRole("list", { name: "Messages" });
+  await sent.getByText("get_weather").waitFor();
+  await sent.getByText("-3 degrees").waitFor();
+  await call.getByRole("list", { name: "Reply" }).getByText("This is a mock reply").waitFor();
+  await call.getByText(`${usage.prompt_tokens} input, ${usage.completion_tokens} output`).waitFor();
+  const shown = Number((await call.getByText(/^\$[\d.]+$/).innerText()).slice(1));
+  const cost = (usage.prompt_tokens + 4 * usage.completion_tokens) / 1e6;
+  assert.ok(Math.abs(shown / cost - 1) < 0.05, `${shown} for ${cost}`);
+  assert.equal(await sent.getByText("Oslo").count(), 0);
+  await call.getByRole("button", { name: "Show 1 earlier message" }).click();
+  await sent.getByText("Is it <b>cold</b> in Oslo?").waitFor();
+});
+
+test("a total budget is set, and shown with the models", async () => {
+  await page.goto("/models");
+  const total = page.getByRole("group", { name: "Total budget" });
+  await total.getByRole("link", { name: "Manage budgets" }).click();
+  await page.getByRole("button", { name: "Add budget" }).first().click();
+  const form = page.getByRole("dialog", { name: "Add budget" });
+  await form.getByRole("spinbutton", { name: "Limit" }).fill("100");
+  await form.getByRole("button", { name: "Add budget" }).click();
+  await page.getByRole("row", { name: "All spending" }).getByText("$100.00").waitFor();
+  await page.getByRole("navigation").getByRole("link", { name: "Models" }).click();
+  await total.getByText("$100.00 left").waitFor();
+});
