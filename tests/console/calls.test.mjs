@@ -33,7 +33,7 @@ test("a model is added, and its snippet makes a metered call when pasted", async
 });
 
 test("a task's timeline shows its calls, and a call shows its new messages, reply and cost", async () => {
-  const task = sql("select devart.create_task('Check the weather')");
+  const task = sql("select id from devart.create_task('Check the weather')");
   const token = sql(`select devart.gateway_token(task_id, lease_token) from devart.claim_next_task('${agent.id}')`);
   await page.goto(`/tasks/${task}`);
   const timeline = page.getByRole("list", { name: "Task timeline" });

@@ -14,6 +14,7 @@ use tokio::sync::Semaphore;
 
 use crate::support::api::Api;
 use crate::support::caller::JWT_SECRET;
+use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::local_runner::LocalRunner;
 use crate::support::{Database, browser, program};
 
@@ -49,6 +50,7 @@ files! {
     approvals_are_decided_by_keyboard: "approvals.test.mjs"
     failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
     the_console_works_below_a_path: "base_path.test.mjs"
+    model_calls_are_metered_and_shown: "calls.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
@@ -79,11 +81,20 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         _ => None,
     };
     settings.extend(runner.iter().flat_map(LocalRunner::settings));
+    let provider = MockProvider::start(0).await?;
+    let gateway = match file {
+        "calls.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
+        _ => None,
+    };
+    // Other files only need the Models page to show its snippets.
+    let gateway_url = gateway.as_ref().map_or(&provider.url, |it| &it.url);
+    settings.push(("GATEWAY_URL", gateway_url.as_str()));
     let api = Api::start_with(&db.authenticator_url(), &settings).await?;
     script
         .env("PART", part)
         .env("API_URL", &api.url)
         .env("GRAFANA_URL", &grafana_url)
+        .env("GATEWAY_URL", gateway_url)
         .env("DATABASE_URL", db.url())
         .env("PSQL", db.cluster().postgres().bin("psql"))
         .env("DEVART", program::path("devart")?)
