@@ -14,7 +14,14 @@ export const texts = {
   noneCommand: devartCommand("agent", "register", "worker"),
   toSettings: "Open settings",
 
-  actions: { insert: "Added", update: "Changed", delete: "Deleted" } as Record<string, string>,
+  actions: {
+    insert: "Added",
+    update: "Changed",
+    delete: "Deleted",
+    request: "Requested",
+    correct: "Corrected",
+    trust: "Trusted",
+  } as Record<string, string>,
   things: {
     agent_api_keys: "agent key",
     agents: "agent",
@@ -34,6 +41,9 @@ export const texts = {
     telegram_links: "Telegram link",
     user_roles: "role",
     workflows: "workflow",
+    agent_sandboxes: "sandbox",
+    charges: "charge",
+    github_rules: "GitHub rule",
   } as Record<string, string>,
 
   changed: "Changes",

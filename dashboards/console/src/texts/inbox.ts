@@ -23,7 +23,7 @@ export const texts = {
   parts: {
     approvals: "Approvals",
     money: "Budgets",
-    questions: "Steps",
+    questions: "Agent actions",
     failed: "Failed",
     stuck: "Stuck",
   },

@@ -20,7 +20,7 @@ export const texts = {
   passages: "Passages",
   updated: "Updated",
   state: "State",
-  states: { READY: "Ready", PENDING: "Embedding", FAILED: "Keyword search only" } as Record<string, string>,
+  states: { READY: "Ready", PENDING: "Embedding", FAILED: "Keyword only" } as Record<string, string>,
   pendingHint:
     "Keyword search already finds this document. Semantic search will once it is embedded.",
   failedTitle: "Embedding failed, so semantic search cannot find this document",

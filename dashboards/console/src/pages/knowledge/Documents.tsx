@@ -94,7 +94,7 @@ const columns: Column<Document>[] = [
   {
     id: "state",
     header: texts.state,
-    width: "168px",
+    width: "136px",
     phone: "detail",
     sort: ({ status }) => status,
     cell: ({ status }) => <DocumentMark status={status} />,
