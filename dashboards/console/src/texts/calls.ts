@@ -7,6 +7,7 @@ export const texts = {
     "Every call that an agent makes through the gateway is listed here with its tokens and cost. The demo makes some:",
   toModels: "Connect a client",
 
+  period: "Period",
   time: "Time",
   model: "Model",
   task: "Task",

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { type Answer, apiQuery, useQuery } from "@/api";
-import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
+import { Details, type DetailsProps, EntityLink, Section } from "@/app";
 import { texts } from "@/texts/calls";
 import {
   Badge,
@@ -100,22 +100,18 @@ function Facts({ call }: { call: Call }) {
             )}
           </>,
         ],
-        call.task_id && [texts.task, <TaskLink key="" id={call.task_id} />],
+        call.task_id && [
+          texts.task,
+          <EntityLink key="" kind="task" id={call.task_id}>
+            {call.task_title}
+          </EntityLink>,
+        ],
         call.attempt != null && [texts.attempt, call.attempt],
         [texts.agent, <EntityLink key="" kind="agent" id={call.agent_id} />],
         call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],
         call.first_byte_ms != null && [texts.firstByte, formatDuration(call.first_byte_ms)],
       ]}
     />
-  );
-}
-
-function TaskLink({ id }: { id: string }) {
-  const task = useQuery(apiQuery("/api/tasks/{id}", { path: { id } })).data;
-  return (
-    <EntityLink kind="task" id={id}>
-      {task?.title ?? <EntityName kind="task" id={id} />}
-    </EntityLink>
   );
 }
 

@@ -1,5 +1,6 @@
 import { api } from "@/api";
-import { choice, entity, EntityLink, FilterBar, Page, PageLink, useFilters } from "@/app";
+import { choice, entity, EntityLink, FilterBar, Page, PageLink, period, useFilters } from "@/app";
+import { parseRange } from "@/lib/periods";
 import { useList } from "@/live";
 import { texts } from "@/texts/calls";
 import {
@@ -19,6 +20,7 @@ import { findTasks } from "@/ui/find-tasks";
 import { callMark, callWord, type ModelCall, tokensOf } from "@/ui/model-call";
 
 const fields = {
+  period: period(texts.period),
   service_id: entity(texts.model, "service", findModels),
   agent_id: entity(texts.agent, "agent", findAgents),
   task_id: entity(texts.task, "task", findTasks),
@@ -30,7 +32,8 @@ const fields = {
 
 export default function CallsPage() {
   const filters = useFilters(fields);
-  const calls = useList("/api/model-calls", { query: filters.values });
+  const { period: range, ...query } = filters.values;
+  const calls = useList("/api/model-calls", { query: { ...query, ...parseRange(range ?? "", Date.now()) } });
   return (
     <Page title={texts.title}>
       <FilterBar filters={filters} views="calls" />
@@ -64,7 +67,7 @@ const columns: Column<ModelCall>[] = [
   {
     id: "model",
     header: texts.model,
-    width: "minmax(180px, 2fr)",
+    width: "minmax(160px, 1.5fr)",
     phone: "title",
     cell: (call) => (
       <span className="flex min-w-0 items-center gap-2">
@@ -78,7 +81,7 @@ const columns: Column<ModelCall>[] = [
     id: "agent",
     header: texts.agent,
     width: "minmax(110px, 1fr)",
-    from: 760,
+    from: 780,
     cell: ({ agent_id, agent }) => (
       <EntityLink kind="agent" id={agent_id}>
         {agent}
@@ -88,8 +91,13 @@ const columns: Column<ModelCall>[] = [
   {
     id: "task",
     header: texts.task,
-    width: "84px",
-    cell: ({ task_id }) => task_id && <EntityLink kind="task" id={task_id} />,
+    width: "minmax(120px, 2fr)",
+    cell: ({ task_id, task_title }) =>
+      task_id && (
+        <EntityLink kind="task" id={task_id}>
+          {task_title}
+        </EntityLink>
+      ),
   },
   ...(["input", "output"] as const).map(
     (side): Column<ModelCall> => ({
@@ -97,7 +105,7 @@ const columns: Column<ModelCall>[] = [
       header: texts[side],
       width: "104px",
       align: "right",
-      from: 900,
+      from: 1000,
       cell: (call) => <Count value={tokensOf(call, side)} />,
     }),
   ),
