@@ -1073,7 +1073,7 @@ export interface paths {
                     /** @description `next_cursor` of the page before. */
                     cursor?: string;
                     limit?: number;
-                    scope?: "agent" | "task" | "run" | "user";
+                    scope?: "agent" | "task" | "run" | "user" | "total";
                     scope_id?: string;
                 };
                 header?: never;
@@ -1511,6 +1511,41 @@ export interface paths {
                 };
             };
         };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/gateway": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the gateway's address */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GatewayAddress"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2407,6 +2442,227 @@ export interface paths {
         put?: never;
         post?: never;
         /** Forget a view */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/model-calls": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List model calls */
+        get: {
+            parameters: {
+                query?: {
+                    agent_id?: string;
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                    outcome?: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
+                    /** @description The model that was used. */
+                    service_id?: string;
+                    /** @description Begun at this time or later. */
+                    since?: components["schemas"]["Timestamp"];
+                    task_id?: string;
+                    /** @description Begun before this time. */
+                    until?: components["schemas"]["Timestamp"];
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ModelCall"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/model-calls/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a model call */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ModelCallDetail"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/model-catalog": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Search the price catalog */
+        get: {
+            parameters: {
+                query?: {
+                    limit?: number;
+                    /** @description A part of the model's name. */
+                    search?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Catalog"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/models": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List models */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_Model"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Add or change a model */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewModel"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Model"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/models/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Remove a model */
         delete: {
             parameters: {
                 query?: never;
@@ -4538,6 +4794,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/gateway": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Get a task's access to the gateway */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["GatewayTokenRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GatewayAccess"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/messages": {
         parameters: {
             query?: never;
@@ -6657,7 +6954,7 @@ export interface components {
             /** @description What it is to deliver. */
             topics: string[];
         };
-        /** @description A limit on an agent, a task, a workflow run or a person. */
+        /** @description A limit on an agent, a task, a workflow run, a person, or all spending. */
         Budget: {
             /** @description Percentages of the budget at which an alert goes out. */
             alert_thresholds: number[];
@@ -6677,7 +6974,7 @@ export interface components {
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description The agent's, task's, run's or person's id.
+             * @description The agent's, task's, run's or person's id; the nil UUID for the total.
              */
             scope_id: string;
             /** @description In the open window, from the budget's creation on. */
@@ -6708,7 +7005,7 @@ export interface components {
          * @description What a budget limits.
          * @enum {string}
          */
-        BudgetScope: "agent" | "task" | "run" | "user";
+        BudgetScope: "agent" | "task" | "run" | "user" | "total";
         /**
          * @description What can be done to many tasks at once.
          * @enum {string}
@@ -6743,6 +7040,26 @@ export interface components {
         /** @description Why a task is cancelled. */
         Cancellation: {
             reason?: string | null;
+        };
+        /** @description Entries of the price catalog. */
+        Catalog: {
+            items: components["schemas"]["CatalogEntry"][];
+        };
+        /** @description A model's list prices, in US dollars per million tokens. */
+        CatalogEntry: {
+            /**
+             * Format: date
+             * @description The day on which the catalog was generated.
+             */
+            as_of: string;
+            cache_write_price: components["schemas"]["Usd"] | null;
+            cached_input_price: components["schemas"]["Usd"] | null;
+            input_price: components["schemas"]["Usd"];
+            /** Format: int32 */
+            max_output_tokens: number | null;
+            model: string;
+            output_price: components["schemas"]["Usd"];
+            provider: string;
         };
         /** @description A file that a pull request changes. */
         ChangedFile: {
@@ -7289,6 +7606,22 @@ export interface components {
              */
             vector_rank: number | null;
         };
+        /** @description The arguments of an OpenAI or Anthropic client whose calls belong to a task. */
+        GatewayAccess: {
+            /** @description Valid until the lease ends, and only at the gateway. */
+            api_key: string;
+            base_url: string;
+        };
+        /** @description Where the gateway is. */
+        GatewayAddress: {
+            /** @description Without `/v1`. Null: `GATEWAY_URL` is not set. */
+            url: string | null;
+        };
+        /** @description The lease that a gateway token is for. */
+        GatewayTokenRequest: {
+            /** Format: uuid */
+            lease_token: string;
+        };
         /** @description What becomes of events of some repositories. */
         GithubRule: {
             created_at: components["schemas"]["Timestamp"];
@@ -7654,6 +7987,114 @@ export interface components {
             /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a person without a role. */
             role: string | null;
         };
+        /** @description A service that the gateway can call. Prices are US dollars per million tokens. */
+        Model: {
+            budget_usd: components["schemas"]["Usd"] | null;
+            cache_write_price: components["schemas"]["Usd"] | null;
+            cached_input_price: components["schemas"]["Usd"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            /** @description The name of its fallback. */
+            fallback: string | null;
+            held_usd: components["schemas"]["Usd"];
+            /**
+             * Format: uuid
+             * @description The id of its service.
+             */
+            id: string;
+            input_price: components["schemas"]["Usd"] | null;
+            /**
+             * Format: int32
+             * @description Null: unknown.
+             */
+            max_output_tokens: number | null;
+            /** @description What clients ask for. */
+            name: string;
+            output_price: components["schemas"]["Usd"] | null;
+            period: components["schemas"]["BudgetPeriod"];
+            provider: string;
+            spent_usd: components["schemas"]["Usd"];
+            status: components["schemas"]["ServiceState"];
+            /** @description The provider's name for it. */
+            upstream: string;
+        };
+        /** @description A call through the gateway. */
+        ModelCall: {
+            /** @description The agent's name. */
+            agent: string | null;
+            /** Format: uuid */
+            agent_id: string;
+            /** Format: int32 */
+            attempt: number | null;
+            cost_usd: components["schemas"]["Usd"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            /** @description The reply ended at a cap that the gateway had set or lowered. */
+            cut_by_cap: boolean;
+            /** Format: int32 */
+            duration_ms: number | null;
+            error: string | null;
+            /** @description The provider did not report its usage. */
+            estimated: boolean;
+            /** Format: int32 */
+            first_byte_ms: number | null;
+            /** Format: uuid */
+            id: string;
+            model_asked: string;
+            model_used: string;
+            outcome: components["schemas"]["ModelCallOutcome"];
+            /** Format: int32 */
+            output_cap: number | null;
+            /** @description Some of the usage has no price. */
+            partly_priced: boolean;
+            /**
+             * Format: int64
+             * @description Part of the output tokens.
+             */
+            reasoning_tokens: number | null;
+            /** Format: uuid */
+            replay_of: string | null;
+            /** @description An earlier attempt's stored response was returned, for free. */
+            replayed: boolean;
+            /** @description `chat`, `responses`, `messages` or `embeddings`. */
+            route: string;
+            /**
+             * Format: uuid
+             * @description Of the model used.
+             */
+            service_id: string;
+            /**
+             * Format: int32
+             * @description The provider's.
+             */
+            status_code: number | null;
+            streamed: boolean;
+            /** Format: uuid */
+            task_id: string | null;
+            task_title: string | null;
+            /** @description Disjoint units, such as `input_token`, `cached_input_token` and `output_token`. */
+            usage: {
+                [key: string]: number;
+            } | null;
+        };
+        /**
+         * @description A model call with its request and response. They are null while it runs, for a refusal, and if
+         *     they were not recorded or have been deleted.
+         */
+        ModelCallDetail: components["schemas"]["ModelCall"] & {
+            /**
+             * Format: int32
+             * @description How many of the request's first messages an earlier call had already.
+             */
+            known_messages: number;
+            /** @description As the client sent it. */
+            request: unknown;
+            /** @description In the route's non-streamed format, also for a stream. */
+            response: unknown;
+        };
+        /**
+         * @description How a model call ended.
+         * @enum {string}
+         */
+        ModelCallOutcome: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
         /** @description Who can move a task on. */
         Mover: {
             /**
@@ -7731,8 +8172,11 @@ export interface components {
             hard_limit?: boolean;
             period?: components["schemas"]["BudgetPeriod"];
             scope: components["schemas"]["BudgetScope"];
-            /** Format: uuid */
-            scope_id: string;
+            /**
+             * Format: uuid
+             * @description Required, except for the scope `total`.
+             */
+            scope_id?: string | null;
             /**
              * @description Whose calendar the period follows.
              * @default UTC
@@ -7859,6 +8303,27 @@ export interface components {
             /** @description 1 to 500 characters. */
             title: string;
             trust?: components["schemas"]["Trust"];
+        };
+        /**
+         * @description A model to add or change. Prices are US dollars per million tokens. What is left out stays as it
+         *     is or, for a new model, comes from the catalog.
+         */
+        NewModel: {
+            budget_usd?: components["schemas"]["Usd"] | null;
+            cache_write_price?: components["schemas"]["Usd"] | null;
+            cached_input_price?: components["schemas"]["Usd"] | null;
+            /** @description The name of the model to call when this one is over budget or its provider fails. */
+            fallback?: string | null;
+            input_price?: components["schemas"]["Usd"] | null;
+            /** Format: int32 */
+            max_output_tokens?: number | null;
+            name: string;
+            output_price?: components["schemas"]["Usd"] | null;
+            period?: components["schemas"]["BudgetPeriod"] | null;
+            /** @description The name of one of the gateway's providers. */
+            provider?: string | null;
+            /** @description The provider's name for the model. Default: `name`. */
+            upstream?: string | null;
         };
         /** @description A pause. */
         NewPause: {
@@ -8432,7 +8897,7 @@ export interface components {
                 scope: components["schemas"]["BudgetScope"];
                 /**
                  * Format: uuid
-                 * @description The agent's, task's, run's or person's id.
+                 * @description The agent's, task's, run's or person's id; the nil UUID for the total.
                  */
                 scope_id: string;
                 /** @description In the open window, from the budget's creation on. */
@@ -8667,6 +9132,104 @@ export interface components {
                 task_id: string | null;
                 /** @description What was used, by unit. */
                 usage: unknown;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
+        Page_Model: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                budget_usd: components["schemas"]["Usd"] | null;
+                cache_write_price: components["schemas"]["Usd"] | null;
+                cached_input_price: components["schemas"]["Usd"] | null;
+                created_at: components["schemas"]["Timestamp"];
+                /** @description The name of its fallback. */
+                fallback: string | null;
+                held_usd: components["schemas"]["Usd"];
+                /**
+                 * Format: uuid
+                 * @description The id of its service.
+                 */
+                id: string;
+                input_price: components["schemas"]["Usd"] | null;
+                /**
+                 * Format: int32
+                 * @description Null: unknown.
+                 */
+                max_output_tokens: number | null;
+                /** @description What clients ask for. */
+                name: string;
+                output_price: components["schemas"]["Usd"] | null;
+                period: components["schemas"]["BudgetPeriod"];
+                provider: string;
+                spent_usd: components["schemas"]["Usd"];
+                status: components["schemas"]["ServiceState"];
+                /** @description The provider's name for it. */
+                upstream: string;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
+        Page_ModelCall: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                /** @description The agent's name. */
+                agent: string | null;
+                /** Format: uuid */
+                agent_id: string;
+                /** Format: int32 */
+                attempt: number | null;
+                cost_usd: components["schemas"]["Usd"] | null;
+                created_at: components["schemas"]["Timestamp"];
+                /** @description The reply ended at a cap that the gateway had set or lowered. */
+                cut_by_cap: boolean;
+                /** Format: int32 */
+                duration_ms: number | null;
+                error: string | null;
+                /** @description The provider did not report its usage. */
+                estimated: boolean;
+                /** Format: int32 */
+                first_byte_ms: number | null;
+                /** Format: uuid */
+                id: string;
+                model_asked: string;
+                model_used: string;
+                outcome: components["schemas"]["ModelCallOutcome"];
+                /** Format: int32 */
+                output_cap: number | null;
+                /** @description Some of the usage has no price. */
+                partly_priced: boolean;
+                /**
+                 * Format: int64
+                 * @description Part of the output tokens.
+                 */
+                reasoning_tokens: number | null;
+                /** Format: uuid */
+                replay_of: string | null;
+                /** @description An earlier attempt's stored response was returned, for free. */
+                replayed: boolean;
+                /** @description `chat`, `responses`, `messages` or `embeddings`. */
+                route: string;
+                /**
+                 * Format: uuid
+                 * @description Of the model used.
+                 */
+                service_id: string;
+                /**
+                 * Format: int32
+                 * @description The provider's.
+                 */
+                status_code: number | null;
+                streamed: boolean;
+                /** Format: uuid */
+                task_id: string | null;
+                task_title: string | null;
+                /** @description Disjoint units, such as `input_token`, `cached_input_token` and `output_token`. */
+                usage: {
+                    [key: string]: number;
+                } | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;

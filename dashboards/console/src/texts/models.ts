@@ -57,7 +57,7 @@ export const texts = {
     curl: "curl",
   },
   taskHint:
-    "Calls made in a task handler appear in the task's timeline, and are not paid for again after a crash.",
+    "Calls made in a task handler appear in the task's timeline, and are not paid for again after a crash. Set DEVART_API_URL to this console's URL.",
   keyHint: "Set DEVART_API_KEY to an agent's API key. Provider keys stay on the gateway.",
   noGateway: "The gateway's URL is not configured",
   noGatewayBody: "Start devart-gateway and set GATEWAY_URL for the API.",

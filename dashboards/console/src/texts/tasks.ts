@@ -126,7 +126,7 @@ export const texts = {
   since: "In this state for",
   until: "Times out",
   starved: "No matching agent for",
-  moves: "Depends on",
+  moves: "Waiting on",
   movers: {
     agent: "Agent",
     task: "Task",
@@ -249,4 +249,5 @@ export const texts = {
   starts: "Starts",
   errors: "Errors",
   earlierErrors: "Show earlier errors",
+  leaseExpires: "Lease expires",
 };

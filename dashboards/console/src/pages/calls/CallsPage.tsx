@@ -26,7 +26,7 @@ const fields = {
   task_id: entity(texts.task, "task", findTasks),
   outcome: choice(
     texts.outcome,
-    Object.entries(texts.outcomes).map(([value, label]) => ({ value, label })),
+    Object.entries(texts.outcomes).map(([value, label]) => ({ value: value as ModelCall["outcome"], label })),
   ),
 };
 

@@ -31,8 +31,7 @@ export function WhyNotDone({ task }: { task: Task }) {
         )}
         {until && (
           <span>
-            {task.status === "SCHEDULED" ? (task.retry_count > 0 ? texts.nextRetry : texts.starts) : texts.until}{" "}
-            <Time at={until} />
+            {untilLabel(task)} <Time at={until} />
           </span>
         )}
         {starved && (
@@ -52,6 +51,11 @@ export function WhyNotDone({ task }: { task: Task }) {
       )}
     </section>
   );
+}
+
+function untilLabel({ status, retry_count }: Task): string {
+  if (status === "SCHEDULED") return retry_count > 0 ? texts.nextRetry : texts.starts;
+  return status === "IN_PROGRESS" ? texts.leaseExpires : texts.until;
 }
 
 function MoverName({ mover: { kind, id, name, key } }: { mover: Schemas["Mover"] }) {
