@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
+
+from openai import OpenAI
 
 from devart import AgentSDK, Task
-from openai import OpenAI
 
 
 def main() -> None:
@@ -27,7 +28,7 @@ def main() -> None:
             sdk.step("fetch tickets")(lambda: time.sleep(0.4))
             ask("Group the tickets.", 800)
             wake_at = sdk.step("schedule")(lambda: int(time.time()) + 2)
-            sdk.sleep_until(datetime.fromtimestamp(wake_at, timezone.utc))
+            sdk.sleep_until(datetime.fromtimestamp(wake_at, UTC))
             return ask("Write the report.", 1200)
 
         sdk.run(handle, max_tasks=2)

@@ -1684,6 +1684,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/ids/{short_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Look up a short id */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    short_id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ShortIdMatches"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/inbox": {
         parameters: {
             query?: never;
@@ -10558,6 +10595,17 @@ export interface components {
         SettleRequest: {
             amount_usd?: components["schemas"]["Usd"] | null;
             usage?: Record<string, never> | null;
+        };
+        /** @description Something that has a short id. */
+        ShortIdMatch: {
+            /** Format: uuid */
+            id: string;
+            /** @description task, run, approval, agent, service, sandbox or document. */
+            kind: string;
+        };
+        /** @description Everything that has a short id; usually one item or none. */
+        ShortIdMatches: {
+            items: components["schemas"]["ShortIdMatch"][];
         };
         /** @description What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`. */
         SignIn: {

@@ -1,4 +1,4 @@
-import { isObject, type Schemas } from "@/api";
+import type { Schemas } from "@/api";
 import { texts } from "@/texts/calls";
 import type { State } from "./mark";
 
@@ -20,12 +20,10 @@ export function callTitle({ model_used, replayed }: Pick<ModelCall, "model_used"
 
 /** Quantities by unit, inputs first. */
 export function usageOf({ usage }: Pick<ModelCall, "usage">): [unit: string, quantity: number][] {
-  const entries = Object.entries(isObject(usage) ? usage : {});
+  const entries = Object.entries(usage ?? {});
   const order = Object.keys(texts.units);
   const place = (unit: string) => (order.includes(unit) ? order.indexOf(unit) : order.length);
-  return entries
-    .map(([unit, quantity]): [string, number] => [unit, Number(quantity)])
-    .sort(([one], [other]) => place(one) - place(other));
+  return entries.sort(([one], [other]) => place(one) - place(other));
 }
 
 /** All input tokens, cached or not, or all output tokens. Null if no usage was recorded. */

@@ -39,6 +39,7 @@ export const tasks: Dashboard = {
     { id: 21, title: "Knowledge backlog", width: 8, height: 8 },
     { id: 22, title: "Sandboxes by status", width: 8, height: 8 },
     { id: 23, title: "Cost of sandboxes", width: 16, height: 8 },
+    { id: 24, title: "Model calls", width: 24, height: 8 },
   ],
 };
 
