@@ -20,9 +20,10 @@ where s.id = $1
       s.substitute_service_id is null
       and ($4 is null or not exists (
           select from devart.budgets b where b.scope = 'agent' and b.scope_id = $4))
-      and not exists (select from devart.budgets b where b.scope = 'total')
-      and (($4 is null and $5 is null) or not exists (
-          select from devart.budgets b where b.scope = any ('{task,run,user}')))
+      and not exists (
+          select from devart.budgets b
+          where b.scope = any (case when $4 is null and $5 is null
+              then '{total}'::devart.budget_scope[] else '{task,run,user,total}' end))
   ))
 returning
     s.window_id, s.spent_usd,
