@@ -21,10 +21,11 @@ const UNGUARDED: &str = "
     order by 1";
 
 /// Of which no caller gives any element.
-const MADE_BY_DEVART: [&str; 6] = [
+const MADE_BY_DEVART: [&str; 7] = [
     "charges.budget_window_ids",
     "holds.budget_ids",
     "holds.budget_window_ids",
+    "model_catalog.tier_prices",
     "task_templates.reads",
     "task_templates.successors",
     "workflow_runs.pauses",

@@ -3,3 +3,5 @@ select devart.resume_work();
 select devart.resume(s.scope::text, s.scope_id) from devart.stops s where s.scope <> 'all';
 select devart.defer_service(s.id, now() - interval '1 second')
 from devart.service_registry s where s.deferred_until > now();
+-- A total budget limits every task.
+select devart.delete_budget(b.id) from devart.budgets b where b.scope = 'total';

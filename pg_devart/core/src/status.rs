@@ -335,6 +335,17 @@ sql_enums! {
         Expired = "EXPIRED",
     }
 
+    /// How a call through the gateway ended.
+    ModelCallOutcome of "model_call_outcome" {
+        Running = "running",
+        Succeeded = "succeeded",
+        ProviderError = "provider_error",
+        Interrupted = "interrupted",
+        Disconnected = "disconnected",
+        Lost = "lost",
+        Refused = "refused",
+    }
+
     /// Whom a budget limits.
     BudgetScope of "budget_scope" {
         Service = "service",

@@ -3,48 +3,22 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use rust_decimal::Decimal;
-use tokio::sync::oneshot;
-use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
-use crate::credential::Credential;
 use crate::error::GatewayError;
-use crate::in_flight::InFlight;
-use crate::providers::Providers;
+use crate::incoming::{Call, Client};
 use crate::relay::{self, Relayed};
-use crate::request::ModelRequest;
 use crate::settlement::Held;
-use crate::store::{Replay, Store, Verdict};
+use crate::state::Gateway;
+use crate::store::{Replay, Verdict};
 use crate::{observe, wire};
 
 /// Between two requests for admission, doubling from the first to the last.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
-
-/// What all calls share.
-pub struct Gateway {
-    pub store: Store,
-    pub providers: Providers,
-    pub in_flight: InFlight,
-    /// How long a call waits for the holds of others.
-    pub hold_wait: Duration,
-    /// Calls run here, so that they outlive their client's connection.
-    pub tasks: TaskTracker,
-}
-
-/// A request, and the parts of its head that are passed on.
-pub struct Call {
-    pub caller: Credential,
-    pub request: Arc<ModelRequest>,
-    pub query: Option<String>,
-    pub headers: HeaderMap,
-}
-
-/// Where the response goes. Closed when the client has disconnected.
-pub type Client = oneshot::Sender<Response>;
 
 impl Call {
     /// Responds to the client, and returns when the call is settled.

@@ -6,8 +6,8 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::refusal::Refusal;
 use crate::route::Route;
-use crate::store::Refusal;
 
 const OVER_BUDGET: &str = "over_budget";
 

@@ -11,17 +11,21 @@ mod call;
 mod chain;
 pub mod config;
 mod credential;
+mod ending;
 mod error;
 mod estimate;
 mod in_flight;
+mod incoming;
 mod observe;
 pub mod providers;
+mod refusal;
 mod relay;
 mod request;
 mod route;
 mod routes;
 mod settlement;
 mod sse;
+mod state;
 mod store;
 mod usage;
 mod wire;
@@ -43,10 +47,10 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
-use call::Gateway;
 use config::Config;
 use in_flight::InFlight;
 use providers::Providers;
+use state::Gateway;
 use store::Store;
 
 const TIMES: Times = Times {

@@ -3,8 +3,8 @@
 use metrics::{counter, histogram};
 use rust_decimal::Decimal;
 
+use crate::ending::Ending;
 use crate::route::Route;
-use crate::settlement::Ending;
 
 /// Counts a call that ended in this way.
 pub fn count(model: &str, route: Route, outcome: &'static str) {

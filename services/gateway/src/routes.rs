@@ -14,13 +14,14 @@ use serde_json::{Value, json};
 use time::format_description::well_known::Rfc3339;
 use tokio::sync::oneshot;
 
-use crate::call::{Call, Gateway};
 use crate::credential::Credential;
 use crate::error::GatewayError;
+use crate::incoming::Call;
 use crate::providers;
 use crate::relay::Whole;
 use crate::request::ModelRequest;
 use crate::route::Route;
+use crate::state::Gateway;
 use crate::store::Model;
 
 const LARGEST_BODY: usize = 32 * 1024 * 1024;

@@ -4,21 +4,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rust_decimal::Decimal;
-use serde::Serialize;
 use serde_json::Value;
 
-use crate::call::Gateway;
+use crate::ending::{Ending, SUCCEEDED};
 use crate::in_flight::Flight;
 use crate::request::ModelRequest;
+use crate::state::Gateway;
 use crate::store::Admission;
 use crate::usage::{INPUT, OUTPUT, Usage};
 use crate::{observe, wire};
-
-/// Labels of `devart.model_call_outcome`.
-pub const SUCCEEDED: &str = "succeeded";
-pub const PROVIDER_ERROR: &str = "provider_error";
-pub const INTERRUPTED: &str = "interrupted";
-pub const DISCONNECTED: &str = "disconnected";
 
 /// How long a settlement is retried while the database is away. After that the hold is presumed
 /// spent.
@@ -27,26 +21,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// In characters.
 const LONGEST_ERROR: usize = 1000;
-
-/// How a call ended; serialized, `p_result` of `finish_model_call`.
-#[derive(Debug, Default, Serialize)]
-pub struct Ending {
-    pub outcome: &'static str,
-    /// `None` releases the hold.
-    #[serde(skip)]
-    pub usage: Option<Usage>,
-    /// JSON, in the route's non-streamed format.
-    #[serde(skip)]
-    pub response: Option<String>,
-    pub reasoning_tokens: Option<u32>,
-    pub estimated: bool,
-    pub cut_by_cap: bool,
-    pub status_code: Option<u16>,
-    pub error: Option<String>,
-    pub defer_seconds: Option<f64>,
-    pub first_byte_ms: Option<u32>,
-    pub duration_ms: u32,
-}
 
 /// A call for which money is held.
 pub struct Held {

@@ -12,9 +12,10 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::credential::Credential;
+use crate::ending::Ending;
 use crate::providers::Providers;
+use crate::refusal::Refusal;
 use crate::request::ModelRequest;
-use crate::settlement::Ending;
 
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)";
@@ -49,22 +50,6 @@ pub struct Replay {
     pub call_id: Uuid,
     pub model: String,
     pub response: String,
-}
-
-/// Why a call is not made.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct Refusal {
-    pub code: String,
-    pub reason: String,
-    pub scope: String,
-    pub period: Option<String>,
-    pub limit_usd: Option<Decimal>,
-    pub remaining_usd: Option<Decimal>,
-    pub least_usd: Option<Decimal>,
-    pub retry_after: Option<i64>,
-    pub task_status: Option<String>,
-    pub approval_id: Option<Uuid>,
 }
 
 /// A model that clients can ask for.

@@ -75,6 +75,10 @@ impl World {
                           jsonb_build_object('capabilities', '[]'::jsonb,
                               'image', 'a@sha256:' || repeat('0', 64)));
                       select devart.install_item('acme/agent');
+                      select devart.add_model('gpt-4o');
+                      insert into devart.model_calls (
+                          agent_id, service_id, model_asked, model_used, route, streamed, outcome)
+                      select id, id, 'm', 'm', 'chat', false, 'refused' from devart.agents;
                       select devart.add_knowledge('t', 'c')";
         run_sql(&mut db.session().await?, things.to_owned()).await?;
         let model = service(&db.owner, "model", "10").await?;

@@ -36,7 +36,7 @@ def chat(client: openai.OpenAI, streamed: bool) -> None:
 
 
 def responses(client: openai.OpenAI, streamed: bool) -> None:
-    """The same on /v1/responses."""
+    """Do the same on /v1/responses."""
     tools = [{"type": "function", "name": "f", "parameters": SCHEMA}]
 
     def ask(*items: Any) -> Any:
@@ -55,7 +55,7 @@ def responses(client: openai.OpenAI, streamed: bool) -> None:
 
 
 def messages(client: anthropic.Anthropic, streamed: bool) -> None:
-    """The same on /v1/messages."""
+    """Do the same on /v1/messages."""
     tools = [{"name": "f", "input_schema": SCHEMA}]
 
     def ask(*turns: Any) -> Any:

@@ -13,11 +13,12 @@ use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use crate::call::{Call, Client};
+use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
 use crate::error::GatewayError;
+use crate::incoming::{Call, Client};
 use crate::providers::{self, Provider};
 use crate::route::Route;
-use crate::settlement::{DISCONNECTED, Ending, Held, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
+use crate::settlement::Held;
 use crate::{estimate, wire};
 pub use stream::Stream;
 

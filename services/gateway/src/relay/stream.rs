@@ -9,8 +9,9 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::{LARGEST_RESPONSE, abandoned, error_message};
+use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
 use crate::providers;
-use crate::settlement::{DISCONNECTED, Ending, Held, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
+use crate::settlement::Held;
 use crate::sse::{self, Splitter};
 use crate::wire::{self, Event, Reply};
 

@@ -1,0 +1,31 @@
+//! How a call ended, as the database and the metrics are told.
+
+use devart_core::status::ModelCallOutcome;
+use serde::Serialize;
+
+use crate::usage::Usage;
+
+pub const SUCCEEDED: &str = ModelCallOutcome::Succeeded.as_str();
+pub const PROVIDER_ERROR: &str = ModelCallOutcome::ProviderError.as_str();
+pub const INTERRUPTED: &str = ModelCallOutcome::Interrupted.as_str();
+pub const DISCONNECTED: &str = ModelCallOutcome::Disconnected.as_str();
+
+/// How a call ended; serialized, `p_result` of `finish_model_call`.
+#[derive(Debug, Default, Serialize)]
+pub struct Ending {
+    pub outcome: &'static str,
+    /// `None` releases the hold.
+    #[serde(skip)]
+    pub usage: Option<Usage>,
+    /// JSON, in the route's non-streamed format.
+    #[serde(skip)]
+    pub response: Option<String>,
+    pub reasoning_tokens: Option<u32>,
+    pub estimated: bool,
+    pub cut_by_cap: bool,
+    pub status_code: Option<u16>,
+    pub error: Option<String>,
+    pub defer_seconds: Option<f64>,
+    pub first_byte_ms: Option<u32>,
+    pub duration_ms: u32,
+}

@@ -1,0 +1,21 @@
+//! A call as it arrived, and the way back to its client.
+
+use std::sync::Arc;
+
+use axum::http::HeaderMap;
+use axum::response::Response;
+use tokio::sync::oneshot;
+
+use crate::credential::Credential;
+use crate::request::ModelRequest;
+
+/// A request, and the parts of its head that are passed on.
+pub struct Call {
+    pub caller: Credential,
+    pub request: Arc<ModelRequest>,
+    pub query: Option<String>,
+    pub headers: HeaderMap,
+}
+
+/// Where the response goes. Closed when the client has disconnected.
+pub type Client = oneshot::Sender<Response>;

@@ -1,0 +1,21 @@
+//! A refusal as `begin_model_call` answers it.
+
+use rust_decimal::Decimal;
+use serde::Deserialize;
+use uuid::Uuid;
+
+/// Why a call is not made.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Refusal {
+    pub code: String,
+    pub reason: String,
+    pub scope: String,
+    pub period: Option<String>,
+    pub limit_usd: Option<Decimal>,
+    pub remaining_usd: Option<Decimal>,
+    pub least_usd: Option<Decimal>,
+    pub retry_after: Option<i64>,
+    pub task_status: Option<String>,
+    pub approval_id: Option<Uuid>,
+}
