@@ -133,6 +133,17 @@ async fn the_api_takes_a_services_name_in_place_of_its_id() -> Result<()> {
         .expect(200);
     assert_eq!(charges["items"], json!([]));
 
+    let add = "select devart.add_model('claude-sonnet-4-5')";
+    sqlx::query(add).execute(&db.owner).await?;
+    admin
+        .get("/api/model-calls?service_id=claude-sonnet-4-5")
+        .await?
+        .expect(200);
+    admin
+        .delete("/api/models/claude-sonnet-4-5")
+        .await?
+        .expect(204);
+
     admin.get("/api/services/nothing").await?.problem(404);
     let refused = admin
         .post("/api/tasks", json!({"title": "t", "service_id": "nothing"}))

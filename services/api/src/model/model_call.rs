@@ -9,6 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::scalar::{Timestamp, Usd};
+use crate::http::service_name::ServiceRef;
 
 /// How a model call ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
@@ -96,7 +97,12 @@ pub struct ModelCallDetail {
 pub struct ModelCallFilter {
     pub task_id: Option<Uuid>,
     pub agent_id: Option<Uuid>,
-    /// The model that was used.
+    /// The id or name of the model that was used.
+    #[serde(rename = "service_id")]
+    #[param(value_type = Option<String>)]
+    pub service: Option<ServiceRef>,
+    /// The id of `service`, once it is looked up.
+    #[serde(skip)]
     pub service_id: Option<Uuid>,
     #[param(inline)]
     pub outcome: Option<ModelCallOutcome>,

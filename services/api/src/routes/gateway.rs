@@ -14,6 +14,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::http::body::{JsonBody, NoBody};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
+use crate::http::service_name::ServiceRef;
 use crate::http::url::{Id, UrlQuery};
 use crate::model::gateway::{
     Catalog, CatalogFilter, GatewayAccess, GatewayAddress, GatewayTokenRequest, Model, ModelFilter,
@@ -64,10 +65,12 @@ async fn add(change: Change<NewModel>) -> ApiResult<Response> {
 ///
 /// Admins only. Its service is disabled and keeps its ledger.
 #[utoipa::path(
-    delete, path = "/api/models/{id}", tag = "models", params(("id" = Uuid, Path)),
+    delete, path = "/api/models/{id}", tag = "models",
+    params(("id" = String, Path, description = "The model's id or name")),
     responses((status = 204), Problems),
 )]
-async fn remove(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+async fn remove(model: ServiceRef, change: Change<NoBody>) -> ApiResult<Response> {
+    let id = change.service_id(&model).await?;
     change
         .run(async |db, _| {
             data::gateway::remove(db, id).await?;

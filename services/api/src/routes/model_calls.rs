@@ -28,9 +28,12 @@ pub fn router() -> OpenApiRouter<AppState> {
 )]
 async fn list(
     session: Session,
-    UrlQuery(filter): UrlQuery<ModelCallFilter>,
+    UrlQuery(mut filter): UrlQuery<ModelCallFilter>,
 ) -> ApiResult<Json<Page<ModelCall>>> {
     let limit = Limit::new(filter.limit)?;
+    if let Some(model) = &filter.service {
+        filter.service_id = Some(model.id_for("service_id", &session).await?);
+    }
     let page = data::model_calls::list(&mut *session.begin().await?, &filter, limit).await?;
     Ok(Json(page))
 }

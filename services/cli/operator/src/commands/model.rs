@@ -71,7 +71,7 @@ struct Row {
     fallback: Option<String>,
 }
 
-/// Does it on this installation's database, or without one on that of `DATABASE_URL`.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Model) -> Result<()> {
     let mut connection = super::connect_for(matches!(command, Model::List)).await?;
     let db = &mut connection;
