@@ -31,7 +31,7 @@ async fn a_database_that_only_reads_is_not_ready_and_a_claim_says_so() -> Result
     for _ in 0..3 {
         let refused = agent.post("/api/tasks/claim", json!({})).await?;
         assert_eq!(refused.problem(503), "unavailable");
-        assert!(refused.text.contains("only reads"), "{}", refused.text);
+        assert!(refused.text.contains("is read-only"), "{}", refused.text);
     }
     set_read_only(&db, "off").await?;
     api.wait_until_ready().await?;

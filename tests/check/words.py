@@ -1,52 +1,114 @@
-"""Comments, documents and messages are in plain English, with the words of the field.
+"""Text that users read uses the terms of docs/reference/glossary.md.
 
-People who learned English from manuals read them: a word that they would have to look up, or that
-stands for one of the field's own, is refused here together with what is said instead.
+It looks at Markdown, at string literals that are sentences (console, CLI, API, Telegram, SDK,
+raised SQL messages), at the SDK's public docstrings, and at the generated copies of `--help` and
+of the OpenAPI descriptions. Comments, identifiers and code spans are not checked.
 """
 
 from __future__ import annotations
 
+import ast
 import re
 from collections.abc import Iterator
 
 from repository import Finding, files, read, report
 
 _INSTEAD = {
-    "made anew": "recreated",
     "anew": "again",
-    r"rous(?:e|es|ed|ing)": "wake",
-    r"(?:is|are|was|were|be|been)(?: not| never)? told of": "notified of, hears about, sees",
+    "in hand": "in flight, running, claimed",
+    "buried|given up": "dead-lettered",
+    "put off": "deferred",
+    "sets? aside": "reserve",
+    "(?:gives?|given) back": "release, requeue",
+    "(?:a|its|the) substitute|stands in": "fallback",
+    "for good": "permanently",
+    "mend(?:s|ed|ing)?": "fix",
+    "stand-ins?": "mock",
+    "patience": "timeout",
+    "mails|mailed|(?:a|by) mail": "email",
+    "kept answers?": "stored response",
+    "people|somebody|whoever": "user, approver, admin",
+    "strangers?": "untrusted input",
+    "doors?": "interface",
+    "(?:time-driven|periodic) work": "maintenance",
+    "an agent that can": "required capabilities",
+    "remarks?": "comment",
+    "95 of 100|give or take": "p95, ±",
+    "reckon(?:s|ed)?": "compute",
+    "brakes?": "stop and pause",
 }
-_REFUSED = re.compile(rf"\b(?:{'|'.join(_INSTEAD)})\b", re.IGNORECASE)
+# Code spans, quoted values, parameters, placeholders, link targets, and names, flags and paths.
+_CODE = re.compile(
+    r"`[^`\n]*`|'\w+'|^ +\w+: |\{[\w.:?]*\}|\]\([^)]*\)|[\w-]*(?:--|[/_]|\.(?=\w))[\w./-]+"
+)
+_COMMENT_OR_STRING = re.compile(
+    r"""//[^\n]*|/\*.*?\*/|'(?:[^'\\\n]|\\.)'|\br(#*)".*?"\1|"((?:[^"\\]|\\.)*)"|`([^`]*)`""",
+    re.DOTALL,
+)
+_RAISE = re.compile(r"^\s*(?:.*\bthen )?raise (?:[^;']|'[^']*')*;", re.MULTILINE)
 
-# SQL that has run somewhere never changes, not even its comments; `supabase/schema.sql` is made of
-# it. The others have the words of others, or name what they look for.
-_OTHERS = (
-    "sql/incremental/",
-    "supabase/schema.sql",
-    "tests/knowledge/judged.json",
-    "tests/check/words.py",
+Text = tuple[int, str]
+
+
+def _at(source: str, match: re.Match[str], text: str) -> Text:
+    return source.count("\n", 0, match.start()) + 1, text
+
+
+def _whole(source: str) -> Iterator[Text]:
+    yield 1, source
+
+
+def _strings(source: str) -> Iterator[Text]:
+    source = source.partition("#[cfg(test)]\nmod tests")[0]
+    for match in _COMMENT_OR_STRING.finditer(source):
+        if " " in (text := match[2] or match[3] or ""):
+            yield _at(source, match, text)
+
+
+def _raised(source: str) -> Iterator[Text]:
+    for match in _RAISE.finditer(source):
+        yield _at(source, match, " ".join(re.findall(r"'([^']* [^']*)'", match[0])))
+
+
+def _messages(source: str) -> Iterator[Text]:
+    tree = ast.parse(source)
+    docstrings = {node.value for node in ast.walk(tree) if isinstance(node, ast.Expr)}
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Constant) and node not in docstrings and " " in str(node.value):
+            yield node.lineno, str(node.value)
+
+
+def _descriptions(source: str) -> Iterator[Text]:
+    for match in re.finditer(r"/\*\*.*?\*/", source, re.DOTALL):
+        yield _at(source, match, match[0])
+
+
+# docs/reference has `--help` and the SDK's public docstrings; schema.d.ts has the OpenAPI text.
+_SOURCES = (
+    (_whole, ("*README.md", "docs/*.md", "services/kit/src/mail/letters/*.txt", ":!tests")),
+    (_strings, ("dashboards/console/src/texts/*.ts", ":!*.test.ts")),
+    (_strings, [f"services/{name}/*.rs" for name in ("api", "cli", "gateway", "telegram")]),
+    (_raised, ("sql/idempotent/*.sql",)),
+    (_messages, ("agents/sdk/src/*.py",)),
+    (_descriptions, ("dashboards/console/src/api/schema.d.ts",)),
 )
 
 
-def in_text(path: str, text: str) -> Iterator[Finding]:
-    """Find the words of one file's text that others should stand for."""
-    for number, line in enumerate(text.splitlines(), 1):
-        for found in _REFUSED.finditer(line):
-            yield Finding(path, number, f"{found[0]}: say {_instead(found[0])}")
-
-
-def _instead(words: str) -> str:
-    return next(
-        plain for refused, plain in _INSTEAD.items() if re.fullmatch(refused, words, re.IGNORECASE)
-    )
+def in_text(path: str, first_line: int, text: str) -> Iterator[Finding]:
+    """Find the words of one text that the glossary replaces."""
+    for number, line in enumerate(text.splitlines(), first_line):
+        prose = _CODE.sub("", line)
+        for words, instead in _INSTEAD.items():
+            if found := re.search(rf"(?<![\w-])(?:{words})(?![\w-])", prose, re.IGNORECASE):
+                yield Finding(path, number, f"{found[0]}: write {instead}")
 
 
 def findings() -> Iterator[Finding]:
-    """Find such words in any file."""
-    for path in files():
-        if not path.startswith(_OTHERS) and (text := read(path)) is not None:
-            yield from in_text(path, text)
+    """Find such words in every text that users read."""
+    for texts, patterns in _SOURCES:
+        for path in files(*patterns):
+            for line, text in texts(read(path) or ""):
+                yield from in_text(path, line, text)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 mod backup;
 mod commands;
+mod help;
 mod ids;
 mod refused_starts;
 mod root_and_links;

@@ -48,11 +48,11 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
         let mut expected = vec![
             "GitHub delivers pull_request.opened",
             "task appears: CRITICAL \"Code Review",
-            "dies in the middle of summary; it had paid 0.0025",
+            "dies during the summary task, after paying 0.0025",
             "step write of task",
             "is done already, 0.0025",
-            "people are asked whether exactly this may be published",
-            "a supervisor says yes: it is APPROVED",
+            "approval is requested to publish exactly this",
+            "a supervisor approves the review: it is APPROVED",
             "the pull request has this review, once",
             "at line ",
             "its check devart/code-review has ended: failure",
@@ -72,10 +72,10 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
         expected.extend([
             "devart/code-reviewer 1.0.0",
             "devart/research is installed",
-            "the documents of devart answer a question",
-            "found by words",
-            "a comment on a pull request waits for your yes",
-            "demo-agent is at work",
+            "a search of devart's own docs",
+            "found by keyword search",
+            "a comment on a pull request is waiting for your approval",
+            "demo-agent is running",
         ]);
         for words in expected {
             let place = rest.find(words);
@@ -107,9 +107,9 @@ async fn in_sandboxes(clone: &Clone) -> Result<Vec<&'static str>> {
         return Ok(vec!["there is no sandbox"]);
     }
     Ok(vec![
-        "/healthz answers this machine",
-        "it has sorted, and reached nobody",
-        "its lease of the task is over",
+        "/healthz is reachable from this machine",
+        "the script ran, and its network request was blocked",
+        "and its lease expires",
         "the agent's next command is refused (409)",
         "its sandbox is TERMINATED: the lease of its task has ended",
         "pays 0.001 USD for each second",

@@ -32,7 +32,7 @@ impl Finding {
             matches!(word(line, 0).as_deref(), Some("BAD" | "hint"))
                 && word(line, 1).as_deref() == Some(thing)
                 // What every installation without systems of its own is told.
-                && !line.contains("a stand-in for")
+                && !line.contains("a mock of")
         };
         let Some(what) = lines.find(is_about) else {
             let is_well = said
@@ -224,7 +224,7 @@ async fn passwords_differ(clone: &Clone) -> Result<()> {
         let (user, _) = login.rsplit_once(':').context("a password")?;
         clone.record(name, &format!("{user}:another-password@{rest}"))?;
         let found = clone.mend(part, as_printed).await?;
-        assert!(found.what.contains("another password"), "{found:?}");
+        assert!(found.what.contains("its password differs"), "{found:?}");
     }
     clone.must(
         r#". .devart/env && psql -X "$DATABASE_URL" -c "alter role devart password 'yet another'""#,

@@ -34,7 +34,7 @@ async fn an_installation_is_its_own_whatever_the_terminal_brought() -> Result<()
     let arguments = Watch::begin();
     let said = clone.up(". ../another/.devart/env; umask 077")?;
     no_secret_is_an_argument(&clone, &arguments.end())?;
-    assert!(said.contains("not taken over"), "{said}");
+    assert!(said.contains("its secrets are ignored"), "{said}");
     let record = std::fs::read_to_string(clone.path(".devart/env"))?;
     assert!(!record.contains("of another installation"), "{record}");
     let printed = said.lines().find_map(|line| line.split_once("secrets:"));

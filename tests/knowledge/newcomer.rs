@@ -19,7 +19,7 @@ async fn a_folder_is_added_and_found_by_every_door() -> Result<()> {
     for expected in [
         "1 new, 0 changed",
         // The command's search, which has nobody who embeds.
-        "by words 1, by meaning -",
+        "keyword rank 1, semantic rank -",
         // Over HTTP.
         "\"document_id\"",
         // By the SDK.

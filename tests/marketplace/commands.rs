@@ -44,8 +44,12 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
         Ok((output.status.success(), String::from_utf8(said)?))
     };
     for (arguments, succeeds, expected) in [
-        ("search", true, "There is nothing like this"),
-        ("publish greet.yaml acme/greet", false, "which version?"),
+        ("search", true, "No matching items"),
+        (
+            "publish greet.yaml acme/greet",
+            false,
+            "a version is required",
+        ),
         (
             "publish greet.yaml acme/greet@1.0.0 --tag hello",
             true,
@@ -72,22 +76,14 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
             "acme/greet 1.0.0  workflow\n    Greets somebody.",
         ),
         ("search --type agent", true, "acme/greeter 0.1.0"),
-        (
-            "search hello --type agent",
-            true,
-            "There is nothing like this",
-        ),
+        ("search hello --type agent", true, "No matching items"),
         ("install acme/greet", true, "devart workflow run acme/greet"),
         (
             "install acme/greeter --set language=de --as hans",
             true,
             "\"language\": \"de\"",
         ),
-        (
-            "install acme/greeter --as hans",
-            false,
-            "there is one like this already",
-        ),
+        ("install acme/greeter --as hans", false, "it already exists"),
         ("yank acme/greet@1.0.0 --reason rude", true, "is yanked"),
         ("install acme/greet@1.0.0", false, "was yanked: rude"),
         ("show acme/greet@1.0.0", true, "yanked: rude"),
@@ -100,7 +96,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
         (
             "card acme/greet --url https://a.example",
             false,
-            "is no agent",
+            "is not an agent",
         ),
         ("schema", true, "devart agent"),
     ] {

@@ -138,7 +138,7 @@ async fn work_that_stands_still_is_seen_by_readiness_and_by_a_metric() -> Result
     })
     .await;
     let detail = answer.body["detail"].as_str().expect("a reason");
-    assert!(detail.contains("time-driven work"), "{detail}");
+    assert!(detail.contains("maintenance has not run"), "{detail}");
     // (Its first answer may be about the age of the database that this one was copied from.)
     eventually("the metric says for how long", async || {
         let age = api.metric("devart_maintenance_age_seconds").await;

@@ -156,7 +156,7 @@ async fn a_view_of_somebody_elses_that_is_in_the_way_is_named() -> Result<()> {
         .execute(&mut session)
         .await?;
     let error = migrate(&db.url()).await.expect_err("it is in the way");
-    let named = "view my_money depends on view devart.service_status: drop what is yours";
+    let named = "view my_money depends on view devart.service_status: drop your dependent objects";
     assert!(format!("{error:#}").contains(named), "{error:#}");
     Ok(())
 }

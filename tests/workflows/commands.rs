@@ -56,7 +56,7 @@ async fn a_mistake_is_told_with_file_line_and_template() -> Result<()> {
     assert!(said(&devart(db, &["workflow", "apply", path])?).starts_with("w, version 1, can be"));
     assert_eq!(
         devart(db, &["workflow", "apply", path])?.stdout,
-        b"w, version 1, is as it was\n"
+        b"w, version 1, is unchanged\n"
     );
     for which in [path, "w"] {
         let shown = devart(db, &["workflow", "show", which])?;
@@ -133,10 +133,10 @@ async fn runs_and_schedules_are_managed_from_a_terminal() -> Result<()> {
         (&["schedule", "next", "s"], true, "T03:00:00Z"),
         (&["schedule", "pause", "s"], true, "s is paused"),
         (&["schedule", "list"], true, "0 3 * * *  UTC  paused"),
-        (&["schedule", "resume", "s"], true, "s goes on at "),
+        (&["schedule", "resume", "s"], true, "s resumes at "),
         (&["schedule", "list"], true, "0 3 * * *  UTC  next at "),
         (&["schedule", "starts", "s"], true, ""),
-        (&["schedule", "remove", "s"], true, "s is no more"),
+        (&["schedule", "remove", "s"], true, "s was removed"),
         (&["schedule", "next", "s"], false, "no such schedule: s"),
     ] {
         let output = devart(&world.db, arguments)?;

@@ -99,7 +99,7 @@ pub fn document() -> Document {
 }
 
 async fn method_not_allowed() -> ApiError {
-    let detail = "this path does not take that method; see /api/docs";
+    let detail = "this path does not support that method; see /api/docs";
     ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", detail)
 }
 

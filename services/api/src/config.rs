@@ -39,11 +39,11 @@ pub struct Config {
     #[command(flatten)]
     pub tls: TlsArgs,
 
-    /// Where Supabase Auth answers. When set, this API issues no sessions of its own.
+    /// URL of Supabase Auth. When set, this API issues no sessions of its own.
     #[arg(long, env = "SUPABASE_URL", default_value = "")]
     pub supabase_url: String,
 
-    /// Where devart-realtime answers, which browsers reach through this API. Not with SUPABASE_URL.
+    /// URL of devart-realtime, which this API proxies for browsers. Not used with SUPABASE_URL.
     #[arg(long, env = "REALTIME_URL", default_value = "")]
     pub realtime_url: String,
 
@@ -51,12 +51,11 @@ pub struct Config {
     #[arg(long, env = "GATEWAY_URL", default_value = "")]
     pub gateway_url: String,
 
-    /// Where the runner of sandboxes answers, which their commands, logs and files go through. Empty:
-    /// they cannot be had.
+    /// URL of the sandbox runner. If empty, sandbox commands, logs and files are unavailable.
     #[arg(long, env = "API_SANDBOX_URL", default_value = "")]
     pub sandbox_url: String,
 
-    /// What the runner knows this API by.
+    /// Shared secret that authenticates this API to the sandbox runner.
     #[arg(
         long,
         env = "API_SANDBOX_SECRET",
@@ -74,8 +73,8 @@ pub struct Config {
     )]
     pub github_webhook_secret: SecretString,
 
-    /// What RabbitMQ has in the paths at which it asks whom to let in (letters and digits). Empty:
-    /// nobody is answered.
+    /// Secret in the URLs of RabbitMQ's HTTP auth backend (letters and digits). If empty, all its
+    /// requests are refused.
     #[arg(
         long,
         env = "API_BROKER_SECRET",
@@ -84,7 +83,7 @@ pub struct Config {
     )]
     pub broker_secret: SecretString,
 
-    /// The virtual host of RabbitMQ in which agents may take invitations.
+    /// RabbitMQ virtual host from which agents consume task notifications.
     #[arg(long, env = "API_BROKER_VHOST", default_value = "/")]
     pub broker_vhost: String,
 
@@ -92,7 +91,7 @@ pub struct Config {
     #[arg(long, env = "API_CORS_ORIGINS", default_value = "")]
     pub cors_origins: String,
 
-    /// How long a request may take in all; longer than the longest wait for a task.
+    /// Request timeout. Must be longer than the longest wait for a task.
     #[arg(
         long,
         env = "API_REQUEST_TIMEOUT_MS",
@@ -101,7 +100,7 @@ pub struct Config {
     )]
     pub request_timeout: Duration,
 
-    /// How often time-driven work (due tasks, expired leases) is looked for; 0 leaves it to others.
+    /// Interval of maintenance (due tasks, expired leases). 0 disables it in this process.
     #[arg(
         long,
         env = "API_MAINTAIN_INTERVAL_MS",
@@ -110,7 +109,7 @@ pub struct Config {
     )]
     pub maintain_interval: Duration,
 
-    /// Claims that may be tried in the database at the same time.
+    /// Maximum number of concurrent claim queries.
     #[arg(long, env = "API_CONCURRENT_CLAIMS", default_value_t = 6)]
     pub concurrent_claims: usize,
 
@@ -142,7 +141,7 @@ pub struct Config {
 /// TLS, spoken when there is a certificate.
 #[derive(Debug, Clone, clap::Args)]
 pub struct TlsArgs {
-    /// File with the certificate and those that vouch for it (PEM). Read again when it changes.
+    /// PEM file with the certificate chain. Reloaded when it changes.
     #[arg(long, env = "API_TLS_CERT", default_value = "")]
     pub tls_cert: String,
 
@@ -169,12 +168,11 @@ impl TlsArgs {
 /// What the console is told when it starts.
 #[derive(Debug, Clone, clap::Args)]
 pub struct ConsoleArgs {
-    /// The key that Supabase has for pages (publishable, or anon). With SUPABASE_URL nobody signs in
-    /// without it.
+    /// Supabase's publishable (anon) key. Required for sign-in when SUPABASE_URL is set.
     #[arg(long, env = "SUPABASE_ANON_KEY", default_value = "")]
     pub supabase_anon_key: String,
 
-    /// Where browsers reach Grafana. Empty: the console shows none of its dashboards.
+    /// Public URL of Grafana. If empty, the console shows no Grafana dashboards.
     #[arg(long, env = "API_GRAFANA_URL", default_value = "")]
     pub grafana_url: String,
 
@@ -182,7 +180,7 @@ pub struct ConsoleArgs {
     #[arg(long, env = "API_DOCS_URL", default_value = "")]
     pub docs_url: String,
 
-    /// Minutes after which the console signs out a person who does nothing.
+    /// Minutes of inactivity after which the console signs a user out.
     #[arg(long, env = "API_CONSOLE_IDLE_MINUTES", default_value = "480")]
     pub console_idle_minutes: NonZeroU32,
 }
@@ -190,26 +188,26 @@ pub struct ConsoleArgs {
 /// How people sign in where there is no Supabase Auth.
 #[derive(Debug, Clone, clap::Args)]
 pub struct IssuerArgs {
-    /// Where browsers reach this API: links in mails begin with it. By default http:// (with TLS
-    /// https://) and API_BIND.
+    /// Public URL of this API, used for links in emails. Default: API_BIND with http:// (https://
+    /// with TLS).
     #[arg(long, env = "API_PUBLIC_URL", default_value = "")]
     pub public_url: String,
 
-    /// Where people go from a mailed link or from GitHub. By default the console's `/login/link`, or
-    /// without the console a page of this API on which they choose a password.
+    /// Where users are redirected after an email link or a GitHub sign-in. Default: the console's
+    /// `/login/link`, or this API's password page if there is no console.
     #[arg(long, env = "API_SITE_URL", default_value = "")]
     pub site_url: String,
 
-    /// Other places that a page may want people to go to, comma-separated, with all below them.
+    /// Other allowed redirect URLs, comma-separated. Each includes the paths below it.
     #[arg(long, env = "API_REDIRECT_URLS", default_value = "")]
     pub redirect_urls: String,
 
-    /// Of an OAuth app of GitHub; its callback is API_PUBLIC_URL and /auth/v1/callback. Empty: nobody
-    /// signs in with GitHub.
+    /// Client ID of a GitHub OAuth app whose callback is API_PUBLIC_URL plus /auth/v1/callback. If
+    /// empty, GitHub sign-in is disabled.
     #[arg(long, env = "API_GITHUB_CLIENT_ID", default_value = "")]
     pub github_client_id: String,
 
-    /// The secret of that app.
+    /// Client secret of the GitHub OAuth app.
     #[arg(
         long,
         env = "API_GITHUB_CLIENT_SECRET",
@@ -218,11 +216,11 @@ pub struct IssuerArgs {
     )]
     pub github_client_secret: SecretString,
 
-    /// Where GitHub's pages are.
+    /// Base URL of GitHub's website.
     #[arg(long, env = "API_GITHUB_URL", default_value = "https://github.com")]
     pub github_url: String,
 
-    /// Where GitHub's API is.
+    /// Base URL of GitHub's API.
     #[arg(
         long,
         env = "API_GITHUB_API_URL",
@@ -234,7 +232,7 @@ pub struct IssuerArgs {
 /// Rates above which callers are asked to slow down.
 #[derive(Debug, Clone, clap::Args)]
 pub struct LimitArgs {
-    /// Requests per second of one person or agent.
+    /// Requests per second per user or agent.
     #[arg(long, env = "API_RATE_LIMIT_PER_PRINCIPAL", default_value = "1000")]
     pub requests_per_principal: NonZeroU32,
 
@@ -242,7 +240,7 @@ pub struct LimitArgs {
     #[arg(long, env = "API_RATE_LIMIT_PER_ADDRESS", default_value = "5000")]
     pub requests_per_address: NonZeroU32,
 
-    /// Requests of one person that are served at the same time; others wait for their turn.
+    /// Concurrent requests per user. Further requests wait.
     #[arg(long, env = "API_REQUESTS_AT_ONCE_PER_PERSON", default_value = "8")]
     pub requests_at_once_per_person: NonZeroUsize,
 
@@ -250,21 +248,21 @@ pub struct LimitArgs {
     #[arg(long, env = "API_LOGIN_LIMIT_PER_ADDRESS", default_value = "60")]
     pub logins_per_address: NonZeroU32,
 
-    /// Wrong passwords per minute for one account from one address. From all addresses together that
-    /// the account was never used from: five times as many.
+    /// Wrong passwords per minute for one account from one address. All addresses that are new to
+    /// the account share five times this limit.
     #[arg(long, env = "API_LOGIN_LIMIT_PER_ACCOUNT", default_value = "20")]
     pub logins_per_account: NonZeroU32,
 
-    /// Mails per hour that one address can have sent to another one; strangers together five times
-    /// as many.
+    /// Emails per hour that one IP address can trigger to one recipient. All unknown addresses
+    /// share five times this limit.
     #[arg(long, env = "API_MAIL_LIMIT_PER_ACCOUNT", default_value = "6")]
     pub mails_per_account: NonZeroU32,
 
-    /// Logins of one agent with one key at RabbitMQ per minute; each of its processes logs in at each connection.
+    /// RabbitMQ logins per minute per agent key. Every connection counts as a login.
     #[arg(long, env = "API_BROKER_LOGIN_LIMIT_PER_AGENT", default_value = "120")]
     pub broker_logins_per_agent: NonZeroU32,
 
-    /// Connections to RabbitMQ that one agent may open; from then on one more every five minutes.
+    /// RabbitMQ connections that an agent may open in a burst; after that, one every five minutes.
     #[arg(long, env = "API_BROKER_CONNECTIONS_PER_AGENT", default_value = "250")]
     pub broker_connections_per_agent: NonZeroU32,
 
@@ -276,7 +274,7 @@ pub struct LimitArgs {
 /// What searches may take of the database.
 #[derive(Debug, Clone, clap::Args)]
 pub struct SearchArgs {
-    /// Connections for searches, which come on top of the others.
+    /// Additional database connections reserved for searches.
     #[arg(long, env = "API_SEARCH_CONNECTIONS", default_value_t = 2)]
     pub search_connections: u32,
 
@@ -288,7 +286,7 @@ pub struct SearchArgs {
 /// How many clients there may be, and how long each may keep the API waiting.
 #[derive(Debug, Clone, clap::Args)]
 pub struct ConnectionArgs {
-    /// Connections from clients, in all; fewer where the process may not open so many files.
+    /// Maximum number of client connections, capped by the open file limit.
     #[arg(long, env = "API_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_client_connections: usize,
 
@@ -296,11 +294,11 @@ pub struct ConnectionArgs {
     #[arg(long, env = "API_MAX_CONNECTIONS_PER_ADDRESS", default_value_t = 1024)]
     pub max_client_connections_per_address: usize,
 
-    /// How long a client may take for getting into TLS.
+    /// Timeout for the TLS handshake.
     #[arg(long, env = "API_HANDSHAKE_TIMEOUT_MS", default_value = "10000", value_parser = milliseconds)]
     pub handshake_timeout: Duration,
 
-    /// How long a client may take for the head of its first request.
+    /// Timeout for the headers of a connection's first request.
     #[arg(long, env = "API_HEAD_TIMEOUT_MS", default_value = "10000", value_parser = milliseconds)]
     pub head_timeout: Duration,
 
@@ -308,7 +306,7 @@ pub struct ConnectionArgs {
     #[arg(long, env = "API_IDLE_TIMEOUT_MS", default_value = "75000", value_parser = milliseconds)]
     pub idle_timeout: Duration,
 
-    /// How long a client may take to read what is written to it.
+    /// Timeout for a client to read a response.
     #[arg(long, env = "API_WRITE_TIMEOUT_MS", default_value = "30000", value_parser = milliseconds)]
     pub write_timeout: Duration,
 }

@@ -91,7 +91,7 @@ impl ApiError {
 
     /// 503: the database cannot answer just now; trying again is right.
     pub fn unavailable() -> Self {
-        Self::unavailable_because("the database cannot answer just now; try again")
+        Self::unavailable_because("the database is temporarily unavailable; try again")
     }
 
     /// 503 for a reason that people can do something about.
@@ -101,7 +101,7 @@ impl ApiError {
 
     /// 500: our fault. The reason is in the log, not in the answer.
     pub fn internal() -> Self {
-        let detail = "the request failed for a reason that is not yours; it is in the log";
+        let detail = "internal error; see the API's log for details";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
 

@@ -76,7 +76,7 @@ impl Maintenance {
             }
             let stands_still = self.stands_still();
             if let Some(age) = stands_still.filter(|_| !still) {
-                tracing::error!("periodic work has not been done for {age:?}");
+                tracing::error!("maintenance has not run for {age:?}");
             }
             still = stands_still.is_some();
         }
@@ -104,9 +104,9 @@ fn note(error: &sqlx::Error) {
 fn report(result: &Result<f64, sqlx::Error>, worked_before: bool) {
     match result {
         Err(error) if worked_before => {
-            tracing::warn!(%error, "periodic work cannot run, trying at every interval: {error}");
+            tracing::warn!(%error, "maintenance cannot run, retrying at every interval: {error}");
         }
-        Ok(_) if !worked_before => tracing::info!("periodic work runs again"),
+        Ok(_) if !worked_before => tracing::info!("maintenance is running again"),
         _ => {}
     }
 }

@@ -22,36 +22,33 @@ pub const DOCS_PATH: &str = "/api/docs";
 #[openapi(
     info(
         title = "devart",
-        description = "A control plane for autonomous agents. Errors are RFC 9457 problem \
-                       documents with a stable `code`. Changes accept an `Idempotency-Key` \
-                       header: a repeated request gets the first one's answer. Lists take \
-                       `limit` and `cursor`.",
+        description = "A control plane for autonomous agents. Errors are RFC 9457 problem documents with a stable `code`. Changes accept an `Idempotency-Key` header: a repeated request returns the stored response. Lists take `limit` and `cursor`.",
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
     ),
     modifiers(&SecuritySchemes),
     components(schemas(Problem)),
     security(("bearer" = []), ("agent_key" = []), ("service_key" = [])),
     tags(
-        (name = "overview", description = "How all of it stands"),
-        (name = "tasks", description = "Tasks as people see and manage them"),
-        (name = "agent work", description = "What an agent calls while it works"),
+        (name = "overview", description = "System overview and alerts"),
+        (name = "tasks", description = "Create, inspect and manage tasks"),
+        (name = "agent work", description = "Endpoints that agents call while working"),
         (name = "agents", description = "Agents and their keys"),
-        (name = "service accounts", description = "Accounts of scripts, and their keys"),
-        (name = "sandboxes", description = "Where agents run what they do not trust"),
+        (name = "service accounts", description = "Service accounts and their keys"),
+        (name = "sandboxes", description = "Isolated environments for untrusted code"),
         (name = "services", description = "Services that cost money"),
         (name = "models", description = "Models and their calls through the gateway"),
-        (name = "analytics", description = "What work costs, has wasted and will cost"),
-        (name = "approvals", description = "What waits for a person"),
+        (name = "analytics", description = "Costs, waste and forecasts"),
+        (name = "approvals", description = "Requests that need a user's decision"),
         (name = "workflows", description = "Graphs of task templates, their runs and schedules"),
-        (name = "knowledge", description = "Documents, and searches in them"),
-        (name = "marketplace", description = "Workflows and agents that people here publish"),
+        (name = "knowledge", description = "Documents and search"),
+        (name = "marketplace", description = "Published workflows and agents"),
         (name = "stops", description = "Stop and pause"),
         (name = "settings", description = "Settings that operators may change while devart runs"),
-        (name = "people", description = "Who there is, and who did what"),
+        (name = "people", description = "Users, roles and the audit log"),
         (name = "sessions", description = "Logging in"),
-        (name = "github", description = "Pull requests: what they become, and what is said there"),
-        (name = "webhooks", description = "Deliveries from outside"),
-        (name = "health", description = "For supervisors and monitors"),
+        (name = "github", description = "Pull request rules, reviews and comments"),
+        (name = "webhooks", description = "Incoming webhooks"),
+        (name = "health", description = "Health checks and metrics"),
     ),
 )]
 pub struct ApiDocument;
@@ -65,13 +62,13 @@ pub struct Problem {
     pub title: String,
     #[schema(example = 422)]
     pub status: u16,
-    /// Stable: made for programs.
+    /// A stable, machine-readable code.
     #[schema(example = "invalid_argument")]
     pub code: String,
-    /// Made for people.
+    /// A human-readable explanation.
     #[schema(example = "title must be 1 to 500 characters long")]
     pub detail: String,
-    /// What is wrong in the request, where one thing is.
+    /// The request field that caused the error, if there is one.
     #[schema(example = "title")]
     pub field: Option<String>,
 }
@@ -85,20 +82,20 @@ impl IntoResponses for Problems {
             ("400", "Malformed request"),
             ("401", "Not authenticated"),
             ("403", "Not allowed"),
-            ("404", "No such thing, or not for the caller"),
-            ("405", "The path does not take this method"),
+            ("404", "Not found, or not visible to the caller"),
+            ("405", "Method not allowed"),
             ("408", "The request took too long"),
-            ("409", "Not in the state, lease or version it takes"),
+            ("409", "Conflict with the current state, lease or version"),
             ("413", "The body is too large"),
-            ("414", "The address is too long"),
+            ("414", "The URL is too long"),
             ("415", "The body is not declared as JSON"),
-            ("422", "A field has a value that it cannot have"),
+            ("422", "A field has an invalid value"),
             ("429", "Too many requests"),
             ("431", "The headers are too many or too large"),
-            ("500", "Failed for a reason that is not the caller's"),
+            ("500", "Internal server error"),
             (
                 "503",
-                "Cannot be answered just now, by the database or for too many connections",
+                "The database is unavailable, or there are too many connections",
             ),
         ]
         .into_iter()

@@ -82,7 +82,7 @@ impl Pools {
 /// When API_DATABASE_URL is not a Postgres URL.
 pub fn options(config: &Config, args: &PoolArgs) -> anyhow::Result<PgConnectOptions> {
     db::connect_options(config.database_url.expose_secret(), "devart-api", args)
-        .context("API_DATABASE_URL is not a database URL that can be used")
+        .context("API_DATABASE_URL is not a valid database URL")
 }
 
 /// Connection options for being woken.
@@ -92,5 +92,5 @@ pub fn options(config: &Config, args: &PoolArgs) -> anyhow::Result<PgConnectOpti
 pub fn listen_options(config: &Config) -> anyhow::Result<PgConnectOptions> {
     let url = config.database_url.expose_secret();
     db::listen_options(url, "devart-api", &config.pool)
-        .context("DATABASE_DIRECT_URL, or API_DATABASE_URL without it, cannot be listened over")
+        .context("cannot LISTEN on DATABASE_DIRECT_URL (or API_DATABASE_URL if it is not set)")
 }

@@ -49,8 +49,11 @@ impl RealtimeDoor {
         if url.trim().is_empty() {
             return Ok(None);
         }
-        let url = Url::parse(url.trim()).context("REALTIME_URL is no address")?;
-        ensure!(url.scheme() == "http", "REALTIME_URL begins with http://");
+        let url = Url::parse(url.trim()).context("REALTIME_URL is not a valid URL")?;
+        ensure!(
+            url.scheme() == "http",
+            "REALTIME_URL must begin with http://"
+        );
         let client = http_client::local().build();
         let client = client.context("no HTTP client can be made")?;
         Ok(Some(Self {
@@ -73,7 +76,7 @@ impl RealtimeDoor {
     ) -> ApiResult<Response> {
         let slot = Arc::clone(&self.slots).try_acquire_owned();
         let slot = slot.map_err(|_| {
-            ApiError::unavailable_because("too many pages follow changes; try again")
+            ApiError::unavailable_because("too many realtime connections; try again")
         })?;
         let mut url = self.url.clone();
         url.set_path(request.uri().path());
@@ -83,7 +86,7 @@ impl RealtimeDoor {
         let answer = answer.map_err(|error| {
             let error = error.without_url();
             tracing::debug!(%error, "devart-realtime does not answer: {error}");
-            ApiError::unavailable_because("row changes cannot be had just now; try again")
+            ApiError::unavailable_because("realtime is temporarily unavailable; try again")
         })?;
         let answer: axum::http::Response<reqwest::Body> = answer.into();
         let mut answer = answer.map(Body::new);

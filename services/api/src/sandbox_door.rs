@@ -46,10 +46,10 @@ impl SandboxDoor {
         if url.trim().is_empty() {
             return Ok(None);
         }
-        let url = Url::parse(url.trim()).context("API_SANDBOX_URL is no address")?;
+        let url = Url::parse(url.trim()).context("API_SANDBOX_URL is not a valid URL")?;
         ensure!(
             url.scheme() == "http",
-            "API_SANDBOX_URL begins with http://"
+            "API_SANDBOX_URL must begin with http://"
         );
         ensure!(
             !secret.expose_secret().trim().is_empty(),
@@ -135,7 +135,7 @@ impl SandboxDoor {
         let request = request.bearer_auth(self.secret.expose_secret());
         let answer = request.send().await.map_err(|error| {
             let error = error.without_url();
-            tracing::warn!(%error, "the runner of sandboxes does not answer: {error}");
+            tracing::warn!(%error, "the sandbox runner is not responding: {error}");
             away()
         })?;
         match answer.status().is_success() {
@@ -151,7 +151,7 @@ pub fn until(answer: Response, end: impl Future<Output = ()> + Send + 'static) -
 }
 
 fn away() -> ApiError {
-    ApiError::unavailable_because("the runner of sandboxes does not answer just now; try again")
+    ApiError::unavailable_because("the sandbox runner is not responding; try again")
 }
 
 /// What the runner refuses with.
@@ -167,7 +167,7 @@ async fn refusal(answer: reqwest::Response) -> ApiError {
     match answer.json::<Refusal>().await {
         Ok(refusal) if status != StatusCode::UNAUTHORIZED => refusal.into(),
         _ => {
-            tracing::error!(%status, "the runner of sandboxes answers {status}: has it API_SANDBOX_SECRET?");
+            tracing::error!(%status, "the sandbox runner returned {status}: check that it has the same API_SANDBOX_SECRET");
             away()
         }
     }

@@ -142,12 +142,12 @@ fn too_many_connections() -> Response {
 /// What a head is answered that is no request, or too large for one.
 fn unreadable(status: StatusCode) -> Response {
     let (code, detail) = match status {
-        StatusCode::URI_TOO_LONG => ("uri_too_long", "the address of the request is too long"),
+        StatusCode::URI_TOO_LONG => ("uri_too_long", "the request's URL is too long"),
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => (
             "head_too_large",
             "the request's headers must be at most 100, and 64 KiB in all",
         ),
-        _ => ("malformed_request", "this is no request of HTTP/1.1"),
+        _ => ("malformed_request", "this is not a valid HTTP/1.1 request"),
     };
     protected(ApiError::new(status, code, detail))
 }

@@ -137,7 +137,7 @@ impl Shared {
     /// 409 where no such place is set up: trying again does not help.
     pub fn sandboxes(&self) -> ApiResult<&SandboxDoor> {
         self.sandboxes.as_ref().ok_or_else(|| {
-            let detail = "no runner of sandboxes is set up: API_SANDBOX_URL is not set";
+            let detail = "no sandbox runner is configured: API_SANDBOX_URL is not set";
             ApiError::new(StatusCode::CONFLICT, "wrong_state", detail)
         })
     }

@@ -1,10 +1,12 @@
 //! The `devart` command: reads its arguments and calls the library.
 
+mod help;
+
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
@@ -18,7 +20,7 @@ use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions
 use devart_stack::{logs, setup, supervisor};
 use nix::sys::stat::{Mode, umask};
 
-/// One command to a working control plane for GenAI agents.
+/// A control plane for GenAI agents, inside Postgres.
 #[derive(Parser)]
 #[command(name = "devart", version)]
 struct Arguments {
@@ -28,42 +30,42 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Install, build, start and migrate everything; print addresses and login
+    /// Build, migrate and start the local stack; print its URLs and login
     Up {
-        /// Stay in front and show the servers' logs; Ctrl-C stops everything
+        /// Run in the foreground and show the logs; Ctrl-C stops the stack
         #[arg(long)]
         foreground: bool,
         /// Do not run the demo, even on an empty database
         #[arg(long)]
         no_demo: bool,
-        /// Install and compile nothing: the programs beside this one are taken as they are
+        /// Skip installing and compiling; use the programs next to this one
         #[arg(long)]
         no_setup: bool,
     },
-    /// Stop everything that `up` started
+    /// Stop the local stack
     Down,
-    /// Install and build everything, start nothing
+    /// Install and build everything without starting it
     Setup {
-        /// Also what the tests need
+        /// Also install the test dependencies
         #[arg(long)]
         tests: bool,
     },
     /// Show the health of each part
     Status,
-    /// Say what is wrong and the command that mends it
+    /// Diagnose problems and suggest fixes
     Doctor,
     #[command(about = logs::about())]
     Logs {
-        /// Which log
+        /// Name of the log
         name: String,
-        /// Go on with what is added
+        /// Keep printing new lines
         #[arg(short, long)]
         follow: bool,
-        /// How many lines to begin with
+        /// Number of recent lines to show
         #[arg(short = 'n', long, default_value_t = 50)]
         lines: usize,
     },
-    /// Bring a database to the current schema
+    /// Migrate a database to the current schema
     Migrate {
         /// Owner's connection string; by default DATABASE_URL, or this clone's database
         #[arg(long)]
@@ -79,73 +81,72 @@ enum Command {
     Token {
         #[arg(long)]
         role: Role,
-        /// How long it is valid, a year at most
+        /// Validity in hours, at most one year
         #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..=token::MOST_HOURS))]
         hours: u32,
     },
-    /// Agents
+    /// Register agents
     #[command(subcommand)]
     Agent(Agent),
     /// Models that the gateway can call: add, list, remove
     #[command(subcommand)]
     Model(model::Model),
-    /// Where agents run what they do not trust: list, request, run, logs, extend, stop
+    /// Run untrusted code in sandboxes
     #[command(subcommand)]
     Sandbox(sandbox::Sandbox),
-    /// Accounts of scripts and their keys: add, list, rotate, revoke, remove
+    /// Manage service accounts and their keys
     #[command(subcommand)]
     ServiceAccount(service_account::ServiceAccount),
-    /// Accounts of people: add, invite, role, reset, list, remove
+    /// Manage users and invitations
     #[command(subcommand)]
     User(user::User),
-    /// Messages on their way outside: list, replay, purge
+    /// List, replay and purge outgoing messages and dead letters
     #[command(subcommand)]
     Outbox(outbox::Outbox),
-    /// Workflows and their runs: apply, diff, list, show, run, status, cancel, retry, fork
+    /// Apply and run workflows
     #[command(subcommand)]
     Workflow(workflow::Workflow),
-    /// What starts workflows by the clock: add, list, next, starts, pause, resume, remove
+    /// Run workflows on cron schedules
     #[command(subcommand)]
     Schedule(schedule::Schedule),
-    /// Workflows and agents to share: publish, search, show, install, yank, deprecate, restore, card
+    /// Publish and install workflows and agents
     #[command(subcommand)]
     Marketplace(marketplace::Marketplace),
-    /// Documents that people and agents search in: import, search, list, remove
+    /// Import and search documents
     #[command(subcommand)]
     Knowledge(knowledge::Knowledge),
-    /// What can be changed while devart runs: get, set, reset; without one of them, all settings
+    /// Show or change runtime settings
     Settings {
         #[command(subcommand)]
         command: Option<settings::Settings>,
     },
-    /// Pull requests: rules, deliveries, redeliver, app-manifest
+    /// Manage GitHub rules, webhook deliveries and the GitHub App
     #[command(subcommand)]
     Github(github::Github),
-    /// Who people are at Telegram
+    /// Link users to their Telegram accounts
     #[command(subcommand)]
     Telegram(telegram::Telegram),
-    /// Show what waits for people: approvals with their exact actions
+    /// List pending approvals
     Inbox(approval::Inbox),
-    /// Approve what waits for people
+    /// Approve a request
     Approve(approval::Approve),
-    /// Reject it, and say why
+    /// Reject a request, with a reason
     Reject(approval::Refuse),
-    /// Send it back, and say what should be otherwise
+    /// Send a request back for changes
     Revise(approval::Refuse),
-    /// Give somebody's vote on it to somebody else
+    /// Delegate a vote to another approver
     Delegate(approval::Delegate),
-    /// Stop everything: nothing is handed out and no money spent until `resume`
+    /// Stop all claims and spending until `resume`
     Stop(stop::Stop),
     /// Pause one agent, service, run or task
     Pause(stop::Pause),
-    /// Let everything go on, or what was paused
+    /// Resume after `stop` or `pause`
     Resume(stop::Resume),
-    /// Show what work costs, what it will, and which tasks stand out; or all about one task
+    /// Show costs, forecasts and anomalies, or the cost of one task
     Costs(costs::Costs),
-    /// Say why a task is not done; without one, which tasks are stuck
+    /// Explain why a task has not finished, or list stuck tasks
     Why(why::Why),
-    /// Run the main job (a workflow reviews a pull request, its agent dies), spend a budget to its
-    /// end, and leave work that goes on
+    /// Run the demo: crash recovery, budgets, sandboxes and approvals
     Demo,
     /// Stand in for the system outside of a bridge (what `up` starts as long as none is chosen)
     #[command(hide = true)]
@@ -174,11 +175,11 @@ enum Command {
 
 #[derive(Subcommand)]
 enum Agent {
-    /// Register an agent and print its key, which is shown only now
+    /// Register an agent and print its key, which is shown only once
     Register {
         #[arg(value_parser = names::name)]
         name: String,
-        /// What it can do; may be given several times
+        /// A capability of the agent; may be repeated
         #[arg(long = "capability", value_parser = names::name)]
         capabilities: Vec<String>,
     },
@@ -188,7 +189,9 @@ fn main() -> ExitCode {
     // What is private has a mode of its own. The rest must be readable for the servers' users, also
     // when a narrow umask would close it.
     umask(Mode::S_IWGRP | Mode::S_IWOTH);
-    let done = match Arguments::parse().command {
+    let matches = help::grouped(Arguments::command()).get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let done = match arguments.command {
         // It brings a runtime of its own, on this thread.
         Command::Supervise { echo } => Layout::find().and_then(|it| supervisor::run(&it, echo)),
         command => run(command),

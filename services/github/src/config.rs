@@ -24,16 +24,16 @@ const OFFICIAL: &str = "https://api.github.com";
 /// A hundred changed files come at once, with what changes in them.
 const LARGEST_ANSWER: usize = 16 << 20;
 
-/// Reads what pull requests change, and writes there what agents say.
+/// Fetches pull request diffs from GitHub and posts agents' reviews.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-github", version)]
 pub struct Config {
-    /// The number of the GitHub App, as its page says it.
+    /// The GitHub App's ID.
     #[arg(long, env = "GITHUB_APP_ID", default_value = "")]
     pub github_app_id: String,
 
-    /// Its private key: the PEM file that GitHub gives, or the same in one line, with \n for the
-    /// ends of lines or in base64.
+    /// The App's private key: a PEM file, or its content on one line (with \n for line breaks, or
+    /// in base64).
     // PEM begins with hyphens.
     #[arg(
         long,
@@ -48,21 +48,20 @@ pub struct Config {
     #[arg(long, env = "GITHUB_BRIDGE_TOKEN", hide_env_values = true)]
     pub github_bridge_token: Option<SecretString>,
 
-    /// Where GitHub's API answers; https://HOST/api/v3 for GitHub Enterprise Server.
+    /// Base URL of GitHub's API; https://HOST/api/v3 for GitHub Enterprise Server.
     #[arg(long, env = "GITHUB_API_URL", default_value = OFFICIAL)]
     pub github_api_url: String,
 
-    /// The proxy to reach it through, if any: http://user:password@host:port. Proxies of the
-    /// environment (HTTPS_PROXY) are not asked.
+    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
     #[arg(long, env = "GITHUB_PROXY_URL", hide_env_values = true)]
     pub github_proxy_url: Option<SecretString>,
 
-    /// How long one answer of GitHub's may take, in milliseconds. What takes longer is tried again:
-    /// GitHub itself gives up after ten seconds, so whoever waits longer writes nothing twice.
+    /// Timeout for a GitHub request, in milliseconds. Timed-out requests are retried. GitHub aborts
+    /// requests after ten seconds, so a longer timeout prevents duplicate writes.
     #[arg(long, env = "GITHUB_TIMEOUT_MS", default_value = "30000", value_parser = milliseconds)]
     pub github_timeout: Duration,
 
-    /// How often the App's deliveries are looked at for such as failed, in milliseconds.
+    /// How often to check for failed webhook deliveries, in milliseconds.
     #[arg(
         long,
         env = "GITHUB_DELIVERIES_INTERVAL_MS",

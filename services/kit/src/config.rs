@@ -29,7 +29,7 @@ pub struct TelemetryArgs {
 /// Size and patience of the database pool.
 #[derive(Debug, Clone, Args)]
 pub struct PoolArgs {
-    /// Connections of this process to Postgres (a LISTEN connection comes on top).
+    /// Size of the Postgres connection pool (plus one LISTEN connection).
     #[arg(long, env = "DATABASE_MAX_CONNECTIONS", default_value_t = 10)]
     pub max_connections: u32,
 
@@ -41,8 +41,7 @@ pub struct PoolArgs {
     #[arg(long, env = "DATABASE_STATEMENT_TIMEOUT_MS", default_value = "15000", value_parser = milliseconds)]
     pub statement_timeout: Duration,
 
-    /// Who shares connections to Postgres between transactions: PgBouncer in transaction mode, or
-    /// nobody.
+    /// Type of the connection pooler in front of Postgres, such as PgBouncer in transaction mode.
     #[arg(
         long = "database-pooler",
         env = "DATABASE_POOLER",
@@ -51,7 +50,8 @@ pub struct PoolArgs {
     )]
     pub pooler: Pooler,
 
-    /// Postgres past the pooler, with the same role: one connection, to be woken by.
+    /// Direct Postgres URL that bypasses the pooler, with the same role. Used for one LISTEN
+    /// connection.
     #[arg(
         long = "database-direct-url",
         env = "DATABASE_DIRECT_URL",
@@ -63,9 +63,9 @@ pub struct PoolArgs {
 /// Who is between a service and Postgres.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Pooler {
-    /// Nobody, or somebody who gives each client a session of its own.
+    /// No pooler, or one in session mode.
     None,
-    /// Somebody who gives each transaction any connection.
+    /// A pooler in transaction mode.
     Transaction,
 }
 

@@ -23,12 +23,12 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// Which mail server takes our letters.
 #[derive(Debug, Clone, Args)]
 pub struct MailArgs {
-    /// The mail server: smtps://user:password@host, or smtp://user:password@host:587?tls=required.
-    /// Without it no mail is sent.
+    /// The SMTP server: smtps://user:password@host, or smtp://user:password@host:587?tls=required.
+    /// Without it no email is sent.
     #[arg(long, env = "SMTP_URL", default_value = "", hide_env_values = true)]
     pub smtp_url: SecretString,
 
-    /// Whom mails are from.
+    /// Sender address of emails.
     #[arg(long, env = "MAIL_FROM", default_value = "devart <devart@localhost>")]
     pub mail_from: String,
 }

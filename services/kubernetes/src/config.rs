@@ -16,13 +16,11 @@ const NAMESPACE: &str = "devart-sandboxes";
 /// By the makers of Kubernetes, for tests of clusters: it can tell whether an address is reached.
 const PROBE_IMAGE: &str = "registry.k8s.io/e2e-test-images/agnhost:2.53";
 
-/// Makes sandboxes as pods of a Kubernetes cluster.
+/// Runs sandboxes as Kubernetes pods.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-kubernetes", version)]
 pub struct Config {
-    /// The path of a kubeconfig, which says where the cluster is, by which proxy it is reached if
-    /// by any, and who the bridge is there. Without it the bridge belongs to the cluster whose pod
-    /// it runs in.
+    /// Path of a kubeconfig. Default: the in-cluster configuration.
     #[arg(long, env = "KUBERNETES_CONFIG", default_value = "")]
     pub kubernetes_config: String,
 
@@ -34,14 +32,13 @@ pub struct Config {
     #[arg(long, env = "KUBERNETES_NAMESPACE", default_value = NAMESPACE)]
     pub kubernetes_namespace: String,
 
-    /// What the volumes of sandboxes are made of, on which their files outlive a suspension.
-    /// Default: the cluster's default class, if it has one. "none": files live and die with the
-    /// pod.
+    /// Storage class for sandbox volumes, which keep files across a suspension. Default: the
+    /// cluster's default class, if any. With "none", files are lost with the pod.
     #[arg(long, env = "KUBERNETES_STORAGE_CLASS", default_value = "")]
     pub kubernetes_storage_class: String,
 
-    /// An image with agnhost in it, by which is found out, once, whether the cluster enforces
-    /// network policies. "none": it is not found out.
+    /// An agnhost image, used once to test whether the cluster enforces network policies. "none"
+    /// skips the test.
     #[arg(long, env = "KUBERNETES_PROBE_IMAGE", default_value = PROBE_IMAGE)]
     pub kubernetes_probe_image: String,
 
@@ -50,8 +47,8 @@ pub struct Config {
     #[arg(long, env = "KUBERNETES_USER_NAMESPACES", default_value = "auto")]
     pub kubernetes_user_namespaces: UserNamespaces,
 
-    /// The cluster ends pods that are older, whoever is away. Sandboxes cannot be extended beyond
-    /// it.
+    /// Maximum pod lifetime, enforced by the cluster even if this bridge is down. Sandboxes cannot
+    /// be extended beyond it.
     #[arg(
         long,
         env = "KUBERNETES_LONGEST_LIFE_SECONDS",
@@ -59,7 +56,7 @@ pub struct Config {
     )]
     pub kubernetes_longest_life_seconds: u32,
 
-    /// What the API shows when it sends commands on: its API_SANDBOX_SECRET.
+    /// Shared secret that authenticates the API: its API_SANDBOX_SECRET.
     #[arg(long, env = "SANDBOX_SECRET", hide_env_values = true)]
     pub sandbox_secret: SecretString,
 

@@ -30,21 +30,20 @@ const PRICES: [(&str, &str); 5] = [
     ("text-embedding-3-large", "0.13"),
 ];
 
-/// Embeds knowledge, and what people search for in it.
+/// Computes embeddings for documents and search queries.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-openai", version)]
 pub struct Config {
-    /// A key of OpenAI, or of whoever answers at OPENAI_BASE_URL. Without both settings a model in
-    /// this process embeds.
+    /// API key for OpenAI or for the provider at OPENAI_BASE_URL. If neither is set, a local model
+    /// is used.
     #[arg(long, env = "OPENAI_API_KEY", hide_env_values = true)]
     pub openai_api_key: Option<SecretString>,
 
-    /// Where an API like OpenAI's answers, up to /v1. Default: OpenAI.
+    /// Base URL of an OpenAI-compatible API, including /v1. Default: OpenAI.
     #[arg(long, env = "OPENAI_BASE_URL", default_value = "")]
     pub openai_base_url: String,
 
-    /// The proxy to reach it through, if any: http://user:password@host:port. Proxies of the
-    /// environment (HTTPS_PROXY) are not asked.
+    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
     #[arg(long, env = "OPENAI_PROXY_URL", hide_env_values = true)]
     pub openai_proxy_url: Option<SecretString>,
 
@@ -59,16 +58,16 @@ pub struct Config {
     #[arg(long, env = "OPENAI_EMBEDDING_DIMENSIONS", default_value = "")]
     pub openai_embedding_dimensions: String,
 
-    /// What a million tokens of it cost, in US dollars. Known for OpenAI's own models; 0 for a
-    /// server of your own. Becomes the first price of the service; later ones are set there.
+    /// Price per million tokens, in US dollars. Known for OpenAI's models; use 0 for your own
+    /// server. Sets only the service's initial price.
     #[arg(long, env = "OPENAI_USD_PER_MILLION_TOKENS", default_value = "")]
     pub openai_usd_per_million_tokens: String,
 
-    /// The service whose budget pays. It is made with 10 US dollars a month if it is not there.
+    /// The service to charge. If missing, it is created with a budget of 10 US dollars a month.
     #[arg(long, env = "OPENAI_SERVICE", default_value = SERVICE)]
     pub openai_service: String,
 
-    /// Where the files of all-MiniLM-L6-v2 are, model.safetensors and vocab.txt. `devart up` brings
+    /// Directory with model.safetensors and vocab.txt of all-MiniLM-L6-v2. `devart up` downloads
     /// them.
     #[arg(long, env = "OPENAI_MODEL_DIR")]
     pub openai_model_dir: Option<PathBuf>,

@@ -19,7 +19,7 @@ const HEARTBEAT_SECONDS: u16 = 10;
 /// fast as one, so that larger steps save commits of the database (`make bench`, `bridge`).
 const STEP: &str = "500";
 
-/// Carries messages about tasks to RabbitMQ.
+/// Publishes task notifications to RabbitMQ.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-rabbitmq", version)]
 pub struct Config {
@@ -29,8 +29,8 @@ pub struct Config {
     #[arg(long, env = "RABBITMQ_URL", hide_env_values = true)]
     pub rabbitmq_url: SecretString,
 
-    /// How often queues are compared with the lanes of the database, so that no waiting task lacks
-    /// an invitation.
+    /// How often queues are reconciled with the database, so that every waiting task has a
+    /// notification.
     #[arg(long, env = "BRIDGE_LANE_CHECK_INTERVAL_MS", default_value = "30000", value_parser = milliseconds)]
     pub lane_check_interval: Duration,
 

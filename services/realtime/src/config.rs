@@ -11,7 +11,7 @@ use secrecy::SecretString;
 
 use crate::queue::Bounds;
 
-/// Tells pages what changes, in the protocol of Supabase Realtime.
+/// Streams database changes to browsers over the Supabase Realtime protocol.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-realtime", version)]
 pub struct Config {
@@ -19,14 +19,14 @@ pub struct Config {
     #[arg(long, env = "REALTIME_BIND", default_value = "127.0.0.1:8095")]
     pub bind: SocketAddr,
 
-    /// Postgres, as the role `devart_realtime`, and past any pooler.
+    /// Postgres, as the role `devart_realtime`. Must bypass any pooler.
     #[arg(long, env = "REALTIME_DATABASE_URL", hide_env_values = true)]
     pub database_url: SecretString,
 
     #[command(flatten)]
     pub checking: CheckingArgs,
 
-    /// Where Supabase Auth answers, if people sign in there.
+    /// URL of Supabase Auth, if users sign in there.
     #[arg(long, env = "SUPABASE_URL", default_value = "")]
     pub supabase_url: String,
 
@@ -47,7 +47,7 @@ pub struct Config {
 /// How many clients there may be, and how slow each.
 #[derive(Debug, Clone, Args)]
 pub struct ClientArgs {
-    /// Connections from clients, in all; fewer where the process may not open so many files.
+    /// Maximum number of client connections, capped by the open file limit.
     #[arg(long, env = "REALTIME_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_client_connections: usize,
 
@@ -64,7 +64,7 @@ pub struct ClientArgs {
     #[arg(long, env = "REALTIME_TRUST_FORWARDED_FOR")]
     pub trust_forwarded_for: bool,
 
-    /// How many bytes of changes may wait for one client; behind that it fetches again.
+    /// Bytes of changes buffered per client. A client that falls further behind must refetch.
     #[arg(long, env = "REALTIME_QUEUE_BYTES", default_value_t = 64 * 1024 * 1024)]
     pub queue_bytes: usize,
 
@@ -77,7 +77,7 @@ pub struct ClientArgs {
     )]
     pub queue_age: Duration,
 
-    /// How long a client may take to read what is written to it; then its connection is cut.
+    /// Timeout for a client to read a message, after which it is disconnected.
     #[arg(
         long,
         env = "REALTIME_WRITE_TIMEOUT_MS",

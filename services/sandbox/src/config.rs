@@ -7,11 +7,11 @@ use devart_kit::sidecar::SidecarArgs;
 use devart_kit::strong_secret::require_secret;
 use secrecy::{ExposeSecret, SecretString};
 
-/// Makes sandboxes on this machine, where there is no cluster.
+/// Runs sandboxes on this machine, without a cluster.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-sandbox", version)]
 pub struct Config {
-    /// What the API shows when it asks for commands, logs and files. Without one nobody may.
+    /// Shared secret that authenticates the API. Without it, commands, logs and files are refused.
     #[arg(
         long,
         env = "SANDBOX_SECRET",
@@ -20,8 +20,8 @@ pub struct Config {
     )]
     pub sandbox_secret: SecretString,
 
-    /// A folder with a folder for each image, in which somebody has unpacked it. Each sandbox can
-    /// have the image `host`, which is this machine's own programs.
+    /// Directory with one unpacked image per subdirectory. The image `host`, this machine's own
+    /// programs, is always available.
     #[arg(long, env = "SANDBOX_IMAGES")]
     pub sandbox_images: Option<PathBuf>,
 

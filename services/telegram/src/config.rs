@@ -17,7 +17,7 @@ use crate::updates::Source;
 /// Telegram itself.
 const OFFICIAL: &str = "https://api.telegram.org";
 
-/// Tells people through Telegram, and does there what they are allowed to.
+/// Sends alerts to Telegram and handles users' commands and approvals.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-telegram", version)]
 pub struct Config {
@@ -25,7 +25,7 @@ pub struct Config {
     #[arg(long, env = "TELEGRAM_BOT_TOKEN", hide_env_values = true)]
     pub telegram_bot_token: Option<SecretString>,
 
-    /// Who is told: ids of chats or @names of channels, separated by commas, 30 at most.
+    /// Alert recipients: up to 30 chat IDs or channel @names, comma-separated.
     // Ids of groups are negative.
     #[arg(
         long,
@@ -35,18 +35,16 @@ pub struct Config {
     )]
     pub telegram_chat_id: String,
 
-    /// Where the Bot API answers. The server's certificate must be signed by an authority that this
+    /// Base URL of the Bot API. The server's certificate must be signed by an authority that this
     /// machine trusts, or that the file SSL_CERT_FILE names.
     #[arg(long, env = "TELEGRAM_API_URL", default_value = OFFICIAL)]
     pub telegram_api_url: String,
 
-    /// The proxy to reach it through, if any: http://user:password@host:port. Proxies of the
-    /// environment (HTTPS_PROXY) are not asked.
+    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
     #[arg(long, env = "TELEGRAM_PROXY_URL", hide_env_values = true)]
     pub telegram_proxy_url: Option<SecretString>,
 
-    /// How it learns what people do there: it asks Telegram (poll), Telegram calls it (webhook), or
-    /// not at all (off).
+    /// How to receive updates from Telegram: poll, webhook or off.
     #[arg(long, env = "TELEGRAM_UPDATES", value_enum, default_value = "poll")]
     pub telegram_updates: Source,
 
@@ -55,7 +53,7 @@ pub struct Config {
     #[arg(long, env = "TELEGRAM_WEBHOOK_URL", default_value = "")]
     pub telegram_webhook_url: String,
 
-    /// How long Telegram waits for news before it says that there are none, in seconds, 50 at most.
+    /// Long polling timeout in seconds, at most 50.
     #[arg(
         long,
         env = "TELEGRAM_POLL_SECONDS",

@@ -47,7 +47,7 @@ comment on function devart.why is
     'Explains why a task is not done: a sentence, since and until when, and who or what can move '
     'it on.';
 comment on function devart.waits_for is
-    'Returns what a waiting task waits for: people (an approval), money, event, time or children.';
+    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children`.';
 comment on function devart.stuck_tasks is
     'Returns the rows of the view devart.stuck.';
 comment on function devart.trust_task is

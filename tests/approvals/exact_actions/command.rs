@@ -49,7 +49,7 @@ async fn the_command_shows_every_byte_and_votes_as_whom_it_is_told() -> Result<(
         ),
         (&["approve", &id], true, "Approved"),
         (&["reject", &id, "late"], false, "decided or expired"),
-        (&["inbox"], true, "Nothing waits"),
+        (&["inbox"], true, "The inbox is empty"),
     ] {
         let (succeeded, said) = devart(arguments)?;
         assert_eq!(succeeded, succeeds, "{arguments:?}: {said}");
@@ -141,12 +141,16 @@ async fn the_command_says_what_strangers_may_have_written() -> Result<()> {
     let marked: Vec<bool> = shown
         .lines()
         .filter(|line| line.contains(" task, 0 of 1"))
-        .map(|line| line.ends_with(", FROM OUTSIDE"))
+        .map(|line| line.ends_with(", UNTRUSTED INPUT"))
         .collect();
     assert_eq!(marked, [false, true], "{shown}");
     for (task, is_marked) in [(work.task, false), (strangers, true)] {
         let (_, why) = run(&work, &["why", &task.to_string()])?;
-        assert_eq!(why.contains("from outside"), is_marked, "{why}");
+        assert_eq!(
+            why.contains("may contain untrusted input"),
+            is_marked,
+            "{why}"
+        );
     }
     Ok(())
 }

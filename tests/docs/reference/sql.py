@@ -105,5 +105,6 @@ def table_blocks() -> Iterator[str]:
     yield "## Enums"
     enums = sorted(query(_ENUMS), key=lambda row: row["name"])
     yield table(
-        ["type", "values"], ([f"`devart.{it['name']}`", ", ".join(it["labels"])] for it in enums)
+        ["type", "values"],
+        ([f"`devart.{it['name']}`", ", ".join(f"`{x}`" for x in it["labels"])] for it in enums),
     )

@@ -273,7 +273,10 @@ async fn the_command_says_what_was_spent_and_why_a_task_is_flagged() -> Result<(
             &[id],
             ["It is flagged: 50.0000 USD", "the mean of 20 tasks"],
         ),
-        (&[id, "--unflag", "a large report"], [id, "flagged no more"]),
+        (
+            &[id, "--unflag", "a large report"],
+            [id, "no longer flagged"],
+        ),
         (&[id], ["It was flagged: ", "a large report"]),
     ] {
         let said = costs(&db, arguments)?;

@@ -100,7 +100,7 @@ async function choosePassword(link, email) {
   // The token does not stay in the address.
   await tab.waitForURL(`${API_URL}/login/link`);
   await tab.getByLabel("New password").fill(PASSWORD);
-  await tab.getByRole("button", { name: "Go on" }).click();
+  await tab.getByRole("button", { name: "Continue" }).click();
   await tab.getByRole("button", { name: "Account" }).click();
   await tab.getByText(email).waitFor();
   good(await client().auth.signInWithPassword({ email, password: PASSWORD }));

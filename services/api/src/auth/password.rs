@@ -103,7 +103,8 @@ async fn turns_of(applicant: Applicant) -> ApiResult<Held> {
 
 async fn wait_in(line: &'static Semaphore) -> ApiResult<SemaphorePermit<'static>> {
     let turn = tokio::time::timeout(PATIENCE, line.acquire()).await;
-    let turn = turn.map_err(|_| ApiError::unavailable_because("too many sign in; try again"))?;
+    let turn =
+        turn.map_err(|_| ApiError::unavailable_because("too many sign-ins at once; try again"))?;
     turn.map_err(|_| ApiError::internal())
 }
 

@@ -70,7 +70,8 @@ impl Session {
         if data::me::has_task(&mut *self.begin().await?).await? {
             return Ok(());
         }
-        let detail = "the token counts no more: its lease is over, or its agent may not act";
+        let detail =
+            "the token is no longer valid: its lease has ended, or its agent is deactivated";
         Err(ApiError::forbidden(detail))
     }
 

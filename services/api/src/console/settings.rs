@@ -53,7 +53,8 @@ impl Console {
         let key = args.supabase_anon_key.trim();
         ensure!(
             !is_for_servers(key),
-            "SUPABASE_ANON_KEY has a key for servers, which everybody would be told"
+            "SUPABASE_ANON_KEY is a server key, which would be exposed to browsers; use the \
+             publishable key"
         );
         let policy = policy(supabase.as_ref(), grafana.as_ref());
         Ok(Self {
@@ -79,14 +80,14 @@ fn address(name: &str, text: &str) -> anyhow::Result<Option<Url>> {
     if text.is_empty() {
         return Ok(None);
     }
-    let url = Url::parse(text).with_context(|| format!("{name} is no address"))?;
+    let url = Url::parse(text).with_context(|| format!("{name} is not a valid URL"))?;
     ensure!(
         matches!(url.scheme(), "http" | "https"),
-        "{name} begins with neither https:// nor http://"
+        "{name} must begin with https:// or http://"
     );
     ensure!(
         url.username().is_empty() && url.password().is_none(),
-        "{name} has a login in it, which everybody would be told"
+        "{name} contains credentials, which would be exposed to browsers"
     );
     Ok(Some(url))
 }
@@ -177,7 +178,7 @@ mod tests {
         ] {
             let error = console(&arguments).err();
             let error = error.expect("refused").to_string();
-            assert!(error.contains("everybody"), "{error}");
+            assert!(error.contains("exposed to browsers"), "{error}");
             assert!(!error.contains("pass"), "{error}");
         }
     }

@@ -79,7 +79,7 @@ pub async fn timeline(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Timeline>
     })
 }
 
-/// What devart has told others about a task.
+/// Notifications that devart sent about a task.
 pub async fn messages(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<TaskMessage>> {
     sqlx::query_as(MESSAGES).bind(id).fetch_all(db).await
 }

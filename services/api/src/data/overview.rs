@@ -11,7 +11,7 @@ const ALERTS: &str = "
     select id, kind, key, devart.readable_json(payload) as payload, created_at
     from devart.alerts where true";
 
-/// What people see first.
+/// The system overview.
 pub async fn overview(db: &mut PgConnection) -> sqlx::Result<Overview> {
     let Json(overview) = sqlx::query_scalar("select devart.overview()")
         .fetch_one(db)
@@ -19,7 +19,7 @@ pub async fn overview(db: &mut PgConnection) -> sqlx::Result<Overview> {
     Ok(overview)
 }
 
-/// Whether the parts work.
+/// The health of each component.
 pub async fn health(db: &mut PgConnection) -> sqlx::Result<SystemHealth> {
     let Json(health) = sqlx::query_scalar("select devart.health()")
         .fetch_one(db)

@@ -208,7 +208,7 @@ pub async fn emit(db: &mut PgConnection, event: &NewEvent) -> sqlx::Result<Emitt
     Ok(emitted)
 }
 
-/// Why a task is not done.
+/// Why a task has not finished.
 pub async fn why(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<Why> {
     let Json(why) = sqlx::query_scalar("select devart.why($1)")
         .bind(task_id)

@@ -13,7 +13,7 @@ use crate::model::hold::DispatchOutcome;
 impl From<sqlx::Error> for ApiError {
     fn from(error: sqlx::Error) -> Self {
         match &error {
-            sqlx::Error::RowNotFound => Self::not_found("there is no such thing, or not for you"),
+            sqlx::Error::RowNotFound => Self::not_found("not found, or not visible to you"),
             sqlx::Error::Database(database) => from_database(database.as_ref()),
             sqlx::Error::PoolTimedOut
             | sqlx::Error::PoolClosed
@@ -53,8 +53,8 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
     // Postgres raises some of these itself, in its own words, which are not for callers.
     let own = subject.argument.is_some().then_some(message);
     match code {
-        "P0002" => ApiError::not_found(own.unwrap_or("there is no such thing, or not for you")),
-        "42501" => ApiError::forbidden("you may not do this"),
+        "P0002" => ApiError::not_found(own.unwrap_or("not found, or not visible to you")),
+        "42501" => ApiError::forbidden("you do not have permission to do this"),
         // Without our own words it is a lock that could not be had at once.
         "55P03" => own.map_or_else(ApiError::unavailable, |message| {
             ApiError::new(StatusCode::CONFLICT, "lease_lost", message)
@@ -63,7 +63,7 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
             if let Some(code) = subject.stop {
                 return ApiError::new(StatusCode::PAYMENT_REQUIRED, code, message);
             }
-            let message = own.unwrap_or("this cannot be done in the state that things are in");
+            let message = own.unwrap_or("this is not allowed in the current state");
             let error = ApiError::new(StatusCode::CONFLICT, "wrong_state", message);
             match &subject.action {
                 Some(action) => error.with("action", action.as_str()),
@@ -91,24 +91,24 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
             let field = column.or(subject.argument.as_deref());
             invalid(field, "names a row that does not exist")
         }
-        "23514" | "23502" => invalid(column, "has a value that it cannot have"),
+        "23514" | "23502" => invalid(column, "has an invalid value"),
         "22023" => match (own, subject.argument.as_deref()) {
             (Some(message), Some(argument)) => ApiError::invalid(argument, message),
-            _ => invalid(column, "has a value that it cannot have"),
+            _ => invalid(column, "has an invalid value"),
         },
         // Only a text can contain such a character; which one, Postgres does not tell.
         "22021" | "22P05" => invalid(
             column,
             "contains a character that cannot be stored: U+0000, or half of a surrogate pair",
         ),
-        _ if code.starts_with("22") => invalid(column, "has a value that it cannot have"),
+        _ if code.starts_with("22") => invalid(column, "has an invalid value"),
         // Too large for an index, too deep, too many.
         _ if code.starts_with("54") => invalid(column, "is too large"),
         "25006" => ApiError::unavailable_because(
-            "the database only reads just now (a standby, or set so); ask its primary",
+            "the database is read-only (a standby, or configured so); use the primary",
         ),
         "53100" => ApiError::unavailable_because("the disk of the database is full"),
-        "57014" => ApiError::unavailable_because("this took too long; ask for less"),
+        "57014" => ApiError::unavailable_because("this took too long; request less data"),
         _ if is_temporary(code) => ApiError::unavailable(),
         _ => ApiError::internal(),
     }

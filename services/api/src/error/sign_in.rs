@@ -28,7 +28,7 @@ const REFUSALS: &[(&str, u16, &str)] = &[
         403,
         "The session has ended: sign in again",
     ),
-    ("user_not_found", 403, "The account is gone"),
+    ("user_not_found", 403, "The account no longer exists"),
     (
         "no_authorization",
         401,
@@ -64,26 +64,38 @@ const REFUSALS: &[(&str, u16, &str)] = &[
     (
         "email_address_invalid",
         422,
-        "No mail can be sent to this address",
+        "No email can be sent to this address",
     ),
-    ("same_password", 422, "The new password must be another one"),
+    (
+        "same_password",
+        422,
+        "The new password must differ from the current one",
+    ),
     (
         "reauthentication_needed",
         400,
-        "Give the current password, too, or sign in again",
+        "Enter the current password, or sign in again",
     ),
     (
         "validation_failed",
         400,
         "This needs a code_challenge (PKCE) with the method s256",
     ),
-    ("provider_disabled", 400, "Nobody signs in this way here"),
+    (
+        "provider_disabled",
+        400,
+        "This sign-in method is not enabled",
+    ),
     (
         "bad_oauth_state",
         400,
-        "This was not begun in this browser, or too long ago",
+        "The sign-in has expired or was started in another browser",
     ),
-    ("bad_oauth_callback", 400, "GitHub did not say who this is"),
+    (
+        "bad_oauth_callback",
+        400,
+        "GitHub did not identify the user",
+    ),
     (
         "provider_email_needs_verification",
         422,
@@ -97,7 +109,7 @@ const REFUSALS: &[(&str, u16, &str)] = &[
     (
         "over_email_send_rate_limit",
         429,
-        "Too many mails were asked for: wait a while",
+        "Too many emails were requested: try again later",
     ),
 ];
 

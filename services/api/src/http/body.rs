@@ -87,7 +87,7 @@ pub async fn read_parts(
     let mut received = 0;
     let mut parts = body.into_data_stream();
     while let Some(part) = parts.next().await {
-        let part = part.map_err(|_| ApiError::malformed("the body broke off"))?;
+        let part = part.map_err(|_| ApiError::malformed("the request body is incomplete"))?;
         received += part.len();
         show(&part);
         if received > bounds.read {

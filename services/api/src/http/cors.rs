@@ -54,12 +54,12 @@ fn parse(origin: &str) -> anyhow::Result<HeaderValue> {
     const SETTING: &str = "API_CORS_ORIGINS";
     ensure!(
         origin != "*",
-        "{SETTING}: `*` allows all, so it stands alone"
+        "{SETTING}: `*` allows all origins and cannot be combined with others"
     );
     let url = Url::parse(origin).ok();
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && !origin.contains('*'));
     let Some(url) = url else {
-        bail!("{SETTING}: `{origin}` is no origin, such as https://console.example.org");
+        bail!("{SETTING}: `{origin}` is not an origin, such as https://console.example.org");
     };
     let sent = url.origin().ascii_serialization();
     ensure!(

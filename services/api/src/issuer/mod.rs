@@ -41,13 +41,13 @@ impl Issuer {
             url => url.trim_end_matches('/').to_owned(),
         };
         let public_url = Url::parse(&format!("{public_url}/"));
-        let public_url = public_url.context("API_PUBLIC_URL is no address")?;
+        let public_url = public_url.context("API_PUBLIC_URL is not a valid URL")?;
         let site = match args.site_url.trim() {
             "" if console::is_built() => public_url.join(console::LANDING),
             "" => public_url.join("account"),
             url => Url::parse(url),
         };
-        let site = site.context("API_SITE_URL is no address")?;
+        let site = site.context("API_SITE_URL is not a valid URL")?;
         let mut allowed = comma_separated(&args.redirect_urls);
         // Where the console lets people in.
         allowed.push(format!("{public_url}login"));

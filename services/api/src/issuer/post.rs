@@ -29,7 +29,7 @@ struct Post(AppState);
 pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: CancellationToken) {
     match state.issuer() {
         Ok(issuer) if issuer.mailer.is_some() => {}
-        Ok(_) => return tracing::warn!("nobody gets a mail: SMTP_URL is not set"),
+        Ok(_) => return tracing::warn!("no email will be sent: SMTP_URL is not set"),
         // Those of Supabase Auth are its own.
         Err(_) => return,
     }
@@ -48,7 +48,7 @@ pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: Canc
         };
         let post = Post(state.clone());
         if let Err(error) = outbox::run(database, post, options, shutdown.clone()).await {
-            tracing::error!(%error, "mails wait, as the database refuses: {error:#}");
+            tracing::error!(%error, "emails are delayed by a database error: {error:#}");
             shutdown
                 .run_until_cancelled(tokio::time::sleep(PAUSE))
                 .await;
@@ -69,7 +69,10 @@ impl OutboxHandler for Post {
         };
         let (issuer, mailer) = self.way();
         let (Some(letter), Ok(place)) = (Letter::named(&due.letter), Url::parse(&due.place)) else {
-            let problem = format!("there is no letter {} to {}", due.letter, due.place);
+            let problem = format!(
+                "cannot send the email {} with a link to {}",
+                due.letter, due.place
+            );
             return Err(HandlerError::Permanent(problem));
         };
         let mail = issuer.mail(letter, &due.email, &token, &place);
@@ -86,6 +89,6 @@ impl Post {
         let issuer = self.0.issuer().ok();
         issuer
             .and_then(|issuer| Some((issuer, issuer.mailer.as_ref()?)))
-            .expect("letters are delivered only where there is a mail server")
+            .expect("emails are sent only when an SMTP server is configured")
     }
 }

@@ -20,7 +20,7 @@ impl Redirects {
     pub fn new(site: Url, allowed: &[String]) -> anyhow::Result<Self> {
         let parse = |text: &String| {
             let url = Url::parse(text);
-            url.with_context(|| format!("API_REDIRECT_URLS: {text} is no address"))
+            url.with_context(|| format!("API_REDIRECT_URLS: {text} is not a valid URL"))
         };
         Ok(Self {
             allowed: allowed.iter().map(parse).collect::<anyhow::Result<_>>()?,

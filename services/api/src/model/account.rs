@@ -5,13 +5,13 @@ use serde_json::Value;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// A person's account.
+/// A user's account.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct User {
     pub id: Uuid,
     #[schema(example = "authenticated")]
     pub aud: String,
-    /// The same for all people. What this one may do, `GET /api/me` says.
+    /// The same for all users. See `GET /api/me` for the user's role.
     #[schema(example = "authenticated")]
     pub role: String,
     pub email: String,
@@ -26,10 +26,10 @@ pub struct User {
     pub created_at: String,
     #[schema(format = DateTime)]
     pub updated_at: Option<String>,
-    /// `provider` and `providers`: how the person signs in.
+    /// `provider` and `providers`: how the user signs in.
     #[schema(value_type = Object)]
     pub app_metadata: Value,
-    /// What the person keeps with the account. Nothing is decided by it.
+    /// User-defined metadata. Never used for authorization.
     #[schema(value_type = Object)]
     pub user_metadata: Value,
     #[schema(value_type = Vec<Object>)]

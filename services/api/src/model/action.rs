@@ -6,13 +6,13 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::ToSchema;
 
-/// Bytes as people read them: a text is itself, others are an object with them in base64.
+/// Bytes in readable form: a string for text, otherwise an object with the bytes in base64.
 #[derive(Debug, Clone, PartialEq, Eq, sqlx::Type, ToSchema)]
 #[sqlx(transparent)]
 #[schema(value_type = Written)]
 pub struct Action(pub Vec<u8>);
 
-/// How JSON has them.
+/// The JSON representation.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(untagged)]
 pub enum Written {
@@ -20,7 +20,7 @@ pub enum Written {
     Bytes(InBase64),
 }
 
-/// Bytes that are no text.
+/// Binary data.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InBase64 {
@@ -47,10 +47,10 @@ impl<'de> Deserialize<'de> for Action {
                 let decoded = BASE64.decode(bytes.base64);
                 decoded
                     .map(Self)
-                    .map_err(|_| D::Error::custom("is no base64"))
+                    .map_err(|_| D::Error::custom("is not valid base64"))
             }
             Err(_) => Err(D::Error::custom(
-                "must be a text, or an object whose only member base64 is one",
+                "must be a string, or an object with the single string member base64",
             )),
         }
     }

@@ -33,24 +33,24 @@ pub struct Agent {
     pub last_heartbeat_at: Option<Timestamp>,
     /// As of the last heartbeat.
     pub active_task_count: i32,
-    /// What the agent last said of itself.
+    /// The status that the agent last reported.
     pub detail: Option<Value>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
 }
 
-/// An agent, with what may be said about its keys.
+/// An agent with the metadata of its keys.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct AgentDetail {
     #[serde(flatten)]
     #[sqlx(flatten)]
     pub agent: Agent,
-    /// Those that work.
+    /// Active keys.
     #[schema(value_type = Vec<AccountKey>)]
     pub keys: Json<Vec<AccountKey>>,
 }
 
-/// What an agent does.
+/// An agent's recent activity.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct AgentActivity {
     pub id: Uuid,
@@ -59,15 +59,15 @@ pub struct AgentActivity {
     pub last_heartbeat_at: Option<Timestamp>,
     /// As of the last heartbeat.
     pub active_task_count: i32,
-    /// Whether people paused it by itself.
+    /// Whether this agent is paused individually.
     pub is_paused: bool,
     /// Since 0:00 UTC.
     pub spent_today_usd: Usd,
     /// How many of the last 100 tasks that it had are done.
     pub done: i32,
-    /// How many of them have failed for good.
+    /// How many of them failed permanently.
     pub failed: i32,
-    /// At those tasks, in the time that was asked for; the latest 50, in their order.
+    /// The latest 50 attempts at those tasks in the requested period, in order.
     #[schema(value_type = Vec<AgentAttempt>)]
     pub attempts: Json<Vec<AgentAttempt>>,
 }
@@ -79,9 +79,9 @@ pub struct AgentAttempt {
     pub title: String,
     pub attempt: i32,
     pub began_at: Timestamp,
-    /// Null: it lasts.
+    /// Null while still in progress.
     pub ended_at: Option<Timestamp>,
-    /// What the task became after it.
+    /// The task's status afterwards.
     pub outcome: Option<TaskStatus>,
 }
 
@@ -91,14 +91,14 @@ pub struct AgentAttempt {
 #[into_params(parameter_in = Query)]
 pub struct ActivityFilter {
     pub status: Option<AgentStatus>,
-    /// This one alone, whatever its status.
+    /// Only this agent, whatever its status.
     pub agent_id: Option<Uuid>,
-    /// Of the last hours: their attempts.
+    /// How many hours of attempts to include.
     #[param(minimum = 1, maximum = 24, default = 1)]
     pub hours: Option<i32>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -108,7 +108,7 @@ pub struct ActivityFilter {
 pub struct NewAgent {
     #[schema(min_length = 1, max_length = 200)]
     pub name: String,
-    /// What it can do; it gets tasks that require no more than this.
+    /// The agent receives tasks whose required capabilities are all in this list.
     #[serde(default)]
     pub capabilities: Vec<String>,
     pub version: Option<String>,
@@ -141,11 +141,11 @@ pub struct AgentFilter {
     pub status: Option<AgentStatus>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
-/// What an agent says of itself.
+/// An agent's status report.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Heartbeat {
@@ -161,12 +161,12 @@ pub struct HeartbeatAnswer {
     pub status: AgentStatus,
     pub leases_extended: i64,
     pub active_task_count: i64,
-    /// The agent is deactivated: it should finish what it has and stop for good.
+    /// The agent is deactivated: it should finish its running tasks and exit.
     pub stop: bool,
-    /// What people stopped or paused of what the agent does; it is handed nothing of that.
+    /// Stops and pauses that affect this agent. It receives no tasks that they cover.
     #[serde(default)]
     pub stops: Vec<AgentStop>,
-    /// Queues of RabbitMQ in which messages arrive about tasks that the agent can do.
+    /// RabbitMQ queues that announce tasks the agent can run.
     pub queues: Vec<String>,
 }
 
@@ -178,7 +178,7 @@ pub struct Activation {
     pub active: bool,
 }
 
-/// A key to make. The agent's other keys stay valid until revoked.
+/// A key to create. The agent's other keys stay valid until revoked.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKey {
@@ -193,11 +193,11 @@ pub struct IssuedKey {
     pub expires_at: Option<Timestamp>,
 }
 
-/// What a token is to be for: all that the agent may, or one task that it has in hand.
+/// The scope of a token: the whole agent, or one task that it is running.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TokenRequest {
-    /// The token then counts for this task only: its lease, its money, its children, its end.
+    /// Limits the token to this task: its lease, holds, children and completion.
     pub task_id: Option<Uuid>,
     /// With `task_id`: its current lease. The token ends with it.
     pub lease_token: Option<Uuid>,
@@ -211,7 +211,7 @@ pub struct AgentToken {
     pub token_type: &'static str,
     /// Seconds.
     pub expires_in: i64,
-    /// The task that it is for, when it is for one.
+    /// The task that the token is limited to, if any.
     pub task_id: Option<Uuid>,
 }
 

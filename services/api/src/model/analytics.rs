@@ -44,7 +44,7 @@ pub struct CostFilter {
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }
 
@@ -60,13 +60,13 @@ pub struct KindCosts {
     /// All that these have cost.
     pub total_usd: Usd,
     pub average_usd: Usd,
-    /// Half of them cost at most this.
+    /// Median cost.
     pub p50_usd: Usd,
-    /// 95 of 100 cost at most this. Within 2.5 % for tasks of past days, as the median.
+    /// 95th percentile cost. For past days, this and the median are accurate to 2.5%.
     pub p95_usd: Usd,
-    /// How many of 100 failed for good.
+    /// Percentage that failed permanently.
     pub failed_percent: Usd,
-    /// What failed and rescued attempts cost for nothing.
+    /// Spend wasted on failed and recovered attempts.
     pub wasted_usd: Usd,
 }
 
@@ -116,7 +116,7 @@ pub struct UsageFilter {
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }
 
@@ -131,8 +131,8 @@ fn groups<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<UsageGroup>,
         .collect()
 }
 
-/// What was spent and used. Null where it is not grouped by, or where there is none: money spent
-/// without an agent, a workflow or a task.
+/// Spend and usage. A field is null if the results are not grouped by it, or if the spend had no
+/// agent, workflow or task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Usage {
     #[serde(skip)]
@@ -147,7 +147,7 @@ pub struct Usage {
     pub workflow_id: Option<Uuid>,
     pub workflow: Option<String>,
     pub kind: Option<String>,
-    /// Null: the row is about money.
+    /// Null if the row reports money, not usage.
     pub unit: Option<String>,
     pub quantity: Option<f64>,
     pub spent_usd: Usd,
@@ -155,8 +155,8 @@ pub struct Usage {
     pub calls: i64,
 }
 
-/// What failed and rescued attempts of a kind of task cost for nothing. Steps that an attempt saved
-/// are not counted, as the next one goes on from them; when the task failed for good, they are.
+/// Spend wasted on failed and recovered attempts, for one kind of task. Saved steps are reused by
+/// the next attempt, so they count only if the task failed permanently.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Waste {
     #[serde(skip)]
@@ -175,12 +175,12 @@ pub struct Waste {
 pub struct ForecastFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }
 
-/// What a service will have spent when its open window ends, if the coming hours are like the same
-/// hours of the last seven days.
+/// A service's projected spend at the end of its current window, based on the same hours of the
+/// last seven days.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Forecast {
     #[serde(skip)]
@@ -190,16 +190,16 @@ pub struct Forecast {
     pub status: ServiceState,
     /// Null: no limit.
     pub budget_usd: Option<Usd>,
-    /// In the open window.
+    /// In the current window.
     pub spent_usd: Usd,
     pub held_usd: Usd,
     /// Null: never.
     pub window_end: Option<Timestamp>,
     /// Null: the window has no end.
     pub expected_usd: Option<Usd>,
-    /// By how much that may be off, as days differ so much. Null: less than two days are known.
+    /// Uncertainty (±) from day-to-day variation. Null with less than two days of data.
     pub give_or_take_usd: Option<Usd>,
-    /// How many of the last seven days it is told by.
+    /// How many of the last seven days the forecast is based on.
     pub days_known: Usd,
     /// When the budget will be spent, if that is before the window ends and within 31 days.
     pub exhausted_at: Option<Timestamp>,
@@ -209,19 +209,19 @@ pub struct Forecast {
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Outlier {
     pub task_id: Uuid,
-    /// Null: the task has gone.
+    /// Null if the task was deleted.
     pub title: Option<String>,
     pub kind: String,
     pub cost_usd: Usd,
     pub usual_usd: Usd,
-    /// What costs more is flagged.
+    /// The cost above which a task is flagged.
     pub most_usd: Usd,
     /// How many of its kind it was compared with.
     pub tasks: i32,
     pub flagged_at: Timestamp,
-    /// Since when it is flagged no more.
+    /// When it was unflagged.
     pub ended_at: Option<Timestamp>,
-    /// Who said so; null: its cost was corrected.
+    /// Who unflagged it; null if its cost was corrected.
     pub ended_by: Option<String>,
     pub reason: Option<String>,
 }
@@ -229,10 +229,10 @@ pub struct Outlier {
 /// What an attempt of a task cost.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AttemptCosts {
-    /// Null: the task was charged outside of any.
+    /// Null for charges outside any attempt.
     pub attempt: Option<i32>,
     pub spent_usd: Usd,
-    /// `done`, `failed`, `rescued`, `returned`, `waits` or `cancelled`; null: it lasts.
+    /// `done`, `failed`, `rescued`, `returned`, `waits` or `cancelled`; null while in progress.
     pub outcome: Option<String>,
     pub wasted_usd: Usd,
 }
@@ -245,16 +245,16 @@ pub struct TaskFlag {
     pub tasks: i32,
     /// `mean` and standard deviation, or `mad`: median and median absolute deviation.
     pub method: String,
-    /// How many deviations above the usual are usual, too.
+    /// How many deviations above the typical cost are still normal.
     pub deviations: Usd,
     pub usual_usd: Usd,
     pub spread_usd: Usd,
-    /// What costs more is flagged.
+    /// The cost above which a task is flagged.
     pub most_usd: Usd,
     pub flagged_at: Timestamp,
-    /// Since when it is flagged no more.
+    /// When it was unflagged.
     pub ended_at: Option<Timestamp>,
-    /// Who said so; null: its cost was corrected.
+    /// Who unflagged it; null if its cost was corrected.
     pub ended_by: Option<String>,
     pub reason: Option<String>,
 }
@@ -264,22 +264,22 @@ pub struct TaskFlag {
 pub struct TaskCosts {
     pub task_id: Uuid,
     pub kind: String,
-    /// Itself.
+    /// The task's own cost.
     pub own_usd: Usd,
-    /// All below it, each once.
+    /// The cost of its descendants, each counted once.
     pub children_usd: Usd,
     pub total_usd: Usd,
-    /// What failed and rescued attempts of all of these cost for nothing.
+    /// Spend wasted on failed and recovered attempts of the task and its descendants.
     pub wasted_usd: Usd,
     /// Its own.
     #[sqlx(json)]
     pub attempts: Vec<AttemptCosts>,
-    /// Null: it never stood out.
+    /// Null if it was never flagged.
     #[sqlx(skip)]
     pub flag: Option<TaskFlag>,
 }
 
-/// Why a task's cost is as it should be.
+/// Why a task's cost is expected.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UnflagReason {

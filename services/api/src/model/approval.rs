@@ -16,84 +16,83 @@ use super::service_account::AppRole;
 use super::task::Trust;
 use crate::error::{ApiError, ApiResult};
 
-/// Where an approval stands.
+/// The status of an approval.
 pub type ApprovalStatus = Label<status::ApprovalStatus>;
 
-/// A question to people.
+/// A request for approval.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Approval {
     pub id: Uuid,
-    /// What is asked for: task, budget or grant; item, which is to be published in the
-    /// marketplace; step, one that must not happen twice; or an exact action of an agent: sandbox,
-    /// publish or command.
+    /// The subject: a task, budget or grant; a marketplace item to publish; a step that must not
+    /// run twice; or an agent's exact action (sandbox, publish or command).
     pub subject: String,
     /// The task that it is about, the grant, or the item.
     pub subject_id: Uuid,
-    /// SHA-256, in hexadecimal, of the exact action: what was approved is what happens.
+    /// SHA-256 of the exact action, in hexadecimal. Only that action can be carried out.
     #[serde(serialize_with = "hexadecimal")]
     #[schema(value_type = String)]
     pub digest: Vec<u8>,
-    /// The exact action that an agent asked for; of a grant its terms; of an item all of it.
+    /// The exact action requested, a grant's terms, or a whole marketplace item.
     pub action: Option<Action>,
-    /// Under which the agent asked.
+    /// The key that the agent used for the request.
     pub key: Option<String>,
-    /// For people: what the action is.
+    /// A description of the action for approvers.
     pub summary: Option<String>,
     /// What it costs, as the agent says.
     pub cost_usd: Option<Usd>,
     /// Expressions that must hold when the action is carried out.
     pub preconditions: Vec<String>,
-    /// How many people must approve.
+    /// The number of approvals required.
     pub quorum: i32,
     pub status: ApprovalStatus,
     pub requested_by: Option<Uuid>,
-    /// Who is asked; null: everybody who supervises.
+    /// The approvers; null means all supervisors.
     pub eligible_role: Option<AppRole>,
-    /// Who is asked; null: everybody who supervises.
+    /// The approvers; null means all supervisors.
     pub eligible_people: Option<Vec<Uuid>>,
-    /// Whether strangers may have written what is asked: the task, or the action of its agent.
+    /// Whether the task or its agent's action may contain untrusted input.
     pub trust: Trust,
     /// What exactly is asked: for a budget the service, the amount needed and the reason.
     pub detail: Option<Value>,
     pub expires_at: Option<Timestamp>,
     pub created_at: Timestamp,
     pub decided_at: Option<Timestamp>,
-    /// How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null: it is
-    /// open, or nothing is asked any more.
+    /// How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
+    /// pending or once withdrawn.
     pub decision: Option<String>,
-    /// What was said with that.
+    /// The comment on the decision.
     pub note: Option<String>,
-    /// Whether somebody approved their own request, as the setting `self_approval` allows.
+    /// Whether a user approved their own request, as the setting `self_approval` allows.
     pub is_own_request: bool,
     /// Until when the action may be carried out.
     pub usable_until: Option<Timestamp>,
-    /// When it was.
+    /// When the action was carried out.
     pub consumed_at: Option<Timestamp>,
-    /// The standing grant that answered in people's place.
+    /// The standing grant that approved it automatically.
     pub grant_id: Option<Uuid>,
 }
 
-/// What waits for a person, as the caller sees it.
+/// An inbox item, as the caller sees it.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct InboxItem {
     /// Of the approval, task, run, schedule or stop.
     pub id: Uuid,
-    /// What it is: `approval`; `task` or `run`, which failed for good; `schedule`, which paused
-    /// itself; `stop`; `starved`, a task that no living agent can take; or `stuck`, one whose time
-    /// came and that nothing moves on.
+    /// `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
+    /// `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
+    /// will advance it).
     pub kind: String,
     /// Of the task that it is about; the workflow's or schedule's name.
     pub title: Option<String>,
     /// The reason, as far as one is known.
     pub why: Option<String>,
     pub since: Option<Timestamp>,
-    /// Whether strangers may have written what it is about; null when that is no work.
+    /// Whether its subject may contain untrusted input; null if not applicable.
     pub trust: Option<Trust>,
     /// With `approval`, and only then.
     pub approval: Option<Approval>,
-    /// How many approve so far.
+    /// The number of approvals so far.
     pub votes: i32,
-    /// What you can decide.
+    /// The decisions available to you.
     #[schema(value_type = Vec<Vote>)]
     pub decisions: Vec<String>,
     /// Why you cannot approve it.
@@ -102,7 +101,7 @@ pub struct InboxItem {
     pub lacks_approvers: bool,
     /// What is asked for, or what a task or a run has cost.
     pub cost_usd: Option<Usd>,
-    /// Until when you have put it off.
+    /// When your snooze ends.
     pub snoozed_until: Option<Timestamp>,
 }
 
@@ -128,7 +127,7 @@ impl FromRow<'_, PgRow> for InboxItem {
     }
 }
 
-/// What waits for people.
+/// Items that need a user's decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum InboxKind {
@@ -146,35 +145,35 @@ pub enum InboxKind {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct InboxFilter {
-    /// Only what is of this kind.
+    /// Only items of this kind.
     #[param(inline)]
     pub kind: Option<InboxKind>,
-    /// What you have put off, instead of the rest.
+    /// List your snoozed items instead.
     #[param(default = false)]
     pub snoozed: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
-/// Until when something is put off, for the caller alone.
+/// Snoozes an item for the caller only.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Snooze {
-    /// Within a year. Null, or a time that is past: it is back.
+    /// At most a year ahead. Null or a past time ends the snooze.
     pub until: Option<Timestamp>,
 }
 
-/// Something of the inbox that is put off, or back.
+/// An inbox item's snooze.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Snoozed {
     pub id: Uuid,
-    /// Null: it is back.
+    /// Null if the item is not snoozed.
     pub snoozed_until: Option<Timestamp>,
 }
 
-/// What people decide about in the middle of a task.
+/// The kind of action that needs approval during a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -184,7 +183,7 @@ pub enum ActionKind {
     Command,
 }
 
-/// What follows when nobody decides in time. Silence is never a yes.
+/// What happens if nobody decides in time. An expired request is never approved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OnExpiry {
@@ -200,19 +199,19 @@ pub enum OnExpiry {
 pub struct NewApproval {
     pub task_id: Uuid,
     pub lease_token: Uuid,
-    /// What is approved is what happens, byte by byte; at most 256 KiB.
+    /// The exact bytes to approve; at most 256 KiB.
     pub action: Action,
     #[serde(default = "command")]
     #[schema(default = "command")]
     pub subject: ActionKind,
-    /// Tells several questions of a task apart.
+    /// Distinguishes several requests of one task.
     #[serde(default = "default_key")]
     #[schema(min_length = 1, max_length = 200, default = "approval")]
     pub key: String,
-    /// For people: what it is.
+    /// A description of the action for approvers.
     #[schema(min_length = 1, max_length = 500)]
     pub summary: Option<String>,
-    /// For people, and for standing grants: what it costs.
+    /// The action's cost, shown to approvers and counted against standing grants.
     pub cost_usd: Option<Usd>,
     /// Expressions over `task`, `services` and `now` that must hold when it is carried out.
     #[serde(default)]
@@ -259,11 +258,11 @@ pub struct ApprovalFilter {
     pub status: Option<ApprovalStatus>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
-/// A person's vote.
+/// An approver's vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Vote {
@@ -280,7 +279,7 @@ pub enum Vote {
     Delegate,
 }
 
-/// A person's vote and why.
+/// An approver's vote and comment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Decision {
@@ -288,9 +287,9 @@ pub struct Decision {
     /// Must say why something is rejected, or has to be revised.
     #[schema(max_length = 2000)]
     pub comment: Option<String>,
-    /// With `substitute`, and only then: who pays instead.
+    /// Only with `substitute`: the fallback service to charge.
     pub service_id: Option<Uuid>,
-    /// With `delegate`, and only then: a person who supervises.
+    /// Only with `delegate`: the supervisor who votes instead.
     pub delegate_to: Option<Uuid>,
 }
 

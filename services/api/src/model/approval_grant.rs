@@ -14,9 +14,9 @@ use super::scalar::{Timestamp, Usd};
 pub struct ApprovalGrant {
     pub id: Uuid,
     pub subject: ActionKind,
-    /// How such an action reads: `*` is one word, `**` is anything.
+    /// Pattern of the action: `*` matches one word, `**` anything.
     pub pattern: String,
-    /// Null: every agent's.
+    /// Null if it applies to every agent.
     pub agent_id: Option<Uuid>,
     pub max_uses: i32,
     /// Null: without a limit.
@@ -27,7 +27,7 @@ pub struct ApprovalGrant {
     pub used_usd: Usd,
     pub requested_by: Option<Uuid>,
     pub created_at: Timestamp,
-    /// Since when it counts; null: people have not approved it.
+    /// When it took effect; null until approved.
     pub granted_at: Option<Timestamp>,
     pub ended_at: Option<Timestamp>,
 }
@@ -39,7 +39,7 @@ pub struct ApprovalGrant {
 pub struct GrantFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -53,7 +53,7 @@ pub struct NewGrant {
     /// `*` is one word, `**` is anything: `git push origin feature/*`.
     #[schema(min_length = 1, max_length = 2000)]
     pub pattern: String,
-    /// Null: every agent's.
+    /// Null if it applies to every agent.
     pub agent_id: Option<Uuid>,
     #[schema(minimum = 1, maximum = 1_000_000)]
     pub max_uses: i32,
@@ -61,7 +61,7 @@ pub struct NewGrant {
     pub max_usd: Option<Usd>,
     /// Within a year from now.
     pub expires_at: Timestamp,
-    /// For who approves it.
+    /// Shown to approvers.
     #[schema(min_length = 1, max_length = 1000)]
     pub reason: Option<String>,
 }

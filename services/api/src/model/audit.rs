@@ -34,6 +34,6 @@ pub struct AuditFilter {
     pub actor: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }

@@ -24,9 +24,9 @@ pub struct CountFilter {
     pub priority: Option<TaskPriority>,
     pub agent_id: Option<Uuid>,
     pub workflow_run_id: Option<Uuid>,
-    /// Only those that cost far more than their peers, or only the others.
+    /// Filter by whether a task is flagged as a cost anomaly.
     pub flagged: Option<bool>,
-    /// Only work from outside, or only the other.
+    /// Filter by whether a task comes from untrusted input.
     pub trust: Option<Trust>,
 }
 
@@ -59,17 +59,17 @@ pub struct Phase {
     pub id: i64,
     pub status: TaskStatus,
     pub since: Timestamp,
-    /// Null: it lasts.
+    /// Null while still in progress.
     pub until: Option<Timestamp>,
     pub attempt: i32,
     pub agent_id: Option<Uuid>,
     /// Its name.
     pub agent: Option<String>,
-    /// Of an attempt: what it has spent.
+    /// For an attempt: the amount spent.
     pub spent_usd: Option<Usd>,
-    /// Of an attempt: what is set aside for it now.
+    /// For an attempt: the amount currently reserved.
     pub held_usd: Option<Usd>,
-    /// What was said when it began, as an error.
+    /// The message recorded when it began, such as an error.
     pub detail: Option<Value>,
 }
 
@@ -82,17 +82,17 @@ pub struct StepSpan {
     /// `RUNNING`, `DONE`, `FAILED`, `ASKED` or `ALLOWED`.
     pub status: String,
     pub attempt: i32,
-    /// How often it began.
+    /// How many times it started.
     pub tries: i32,
     pub error: Option<String>,
     pub cost_usd: Option<Usd>,
-    /// What was set aside for it, before its cost was known.
+    /// The amount reserved before its cost was known.
     pub held_usd: Option<Usd>,
     pub started_at: Timestamp,
     pub finished_at: Option<Timestamp>,
 }
 
-/// The time that a child took, with what it and all below it cost.
+/// A child's duration and cost, including its descendants.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ChildSpan {
     pub id: Uuid,
@@ -106,10 +106,10 @@ pub struct ChildSpan {
     pub held_usd: Usd,
 }
 
-/// What devart has told others about a task.
+/// Notifications that devart sent about a task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskMessage {
-    /// By which it goes: `github`, `rabbitmq`, `telegram`, ... Null: pages show it, and no more.
+    /// The channel: `github`, `rabbitmq`, `telegram`, ... Null if it appears only in the console.
     pub bridge: Option<String>,
     /// Of an alert as in `GET /api/alerts`; at GitHub `comment`, `review` or `check`; to agents
     /// `invite`, `delay` or `dead`.
@@ -127,7 +127,7 @@ pub struct TaskMessages {
     pub items: Vec<TaskMessage>,
 }
 
-/// What is different when a task is done once more.
+/// Overrides for running a task again.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Replay {
@@ -159,17 +159,17 @@ pub struct BulkChange {
     pub reason: Option<String>,
 }
 
-/// What became of one of them.
+/// The outcome for one task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct BulkOutcome {
     pub task_id: Uuid,
     /// Null: there is no such task any more.
     pub status: Option<TaskStatus>,
-    /// Why it was left as it is; null: it was done.
+    /// Why it was not changed; null on success.
     pub problem: Option<String>,
 }
 
-/// What became of each.
+/// The outcome for each task.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct BulkOutcomes {
     /// By id.

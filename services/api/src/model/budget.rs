@@ -27,15 +27,15 @@ pub enum BudgetScope {
     Total,
 }
 
-/// A limit on an agent, a task, a workflow run, a person, or all spending.
+/// A limit on an agent, a task, a workflow run, a user, or all spending.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Budget {
     pub id: Uuid,
     pub scope: BudgetScope,
-    /// The agent's, task's, run's or person's id; the nil UUID for the total.
+    /// The agent's, task's, run's or user's id; the nil UUID for the total.
     pub scope_id: Uuid,
-    /// Of the agent or the run's workflow, the task's title, or a person's address. Null when it is
-    /// gone, or a person whom you may not know.
+    /// The agent's name, the run's workflow, the task's title or the user's email address. Null if
+    /// it was deleted or is not visible to you.
     pub name: Option<String>,
     pub budget_usd: Usd,
     pub period: BudgetPeriod,
@@ -44,7 +44,7 @@ pub struct Budget {
     pub hard_limit: bool,
     /// Percentages of the budget at which an alert goes out.
     pub alert_thresholds: Vec<i32>,
-    /// In the open window, from the budget's creation on.
+    /// In the current window, since the budget was created.
     pub spent_usd: Usd,
     pub held_usd: Usd,
     pub window_start: Timestamp,
@@ -64,7 +64,7 @@ pub struct NewBudget {
     pub budget_usd: Usd,
     #[serde(default)]
     pub period: BudgetPeriod,
-    /// Whose calendar the period follows.
+    /// Time zone in which the period resets.
     #[serde(default = "utc")]
     #[schema(default = "UTC")]
     pub time_zone: String,
@@ -75,7 +75,7 @@ pub struct NewBudget {
     pub alert_thresholds: Vec<i32>,
 }
 
-/// Changes to a budget. What is left out stays.
+/// Changes to a budget. Omitted fields are unchanged.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BudgetChanges {
@@ -103,7 +103,7 @@ pub struct BudgetFilter {
     pub scope_id: Option<Uuid>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 

@@ -25,13 +25,13 @@ pub struct ClaimRequest {
     #[serde(default = "one")]
     #[schema(default = 1, minimum = 1, maximum = 100)]
     pub max_tasks: i32,
-    /// 0 answers at once; else the request is held until there is a task or the time is up.
+    /// 0 returns immediately; otherwise the request waits for a task for up to this long.
     #[serde(default)]
     #[schema(default = 0, maximum = 30)]
     pub wait_seconds: u64,
 }
 
-/// A task in an agent's hands.
+/// A claimed task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ClaimedTask {
     pub task_id: Uuid,
@@ -48,9 +48,9 @@ pub struct ClaimedTask {
     pub workflow_run_id: Option<Uuid>,
     /// The trace that the task belongs to (W3C Trace Context); work on it continues this trace.
     pub traceparent: Option<String>,
-    /// Under which the task's estimated cost is set aside; settle or release it.
+    /// The hold that reserves the task's estimated cost; settle or release it.
     pub hold_id: Option<Uuid>,
-    /// Whether it is work from outside: what it says may be meant to mislead.
+    /// Whether the task may contain untrusted input, such as a prompt injection.
     pub trust: Trust,
 }
 
@@ -76,7 +76,7 @@ pub enum Outcome {
 pub struct StatusChange {
     pub status: Outcome,
     pub lease_token: Uuid,
-    /// With DONE: what came of it; at most 256 KiB, and readable as a task's payload must be.
+    /// With DONE: the result; at most 256 KiB, and readable as a task's payload must be.
     #[schema(value_type = Option<Value>)]
     pub result: Option<TaskJson>,
     /// With FAILED: why. What cannot be stored is made visible: U+0000 becomes ␀, half of a
@@ -98,8 +98,8 @@ pub struct FailureReport {
     #[serde(default = "yes")]
     #[schema(default = true)]
     pub retryable: bool,
-    /// Not before this many seconds, at most a year; left out: exponential backoff. An agent that
-    /// has left as many tasks to wait as it may puts this one off no longer than backoff would.
+    /// Minimum delay before the retry, at most a year; default: exponential backoff. If the agent
+    /// has reached its limit of waiting tasks, the delay is capped at the backoff.
     #[schema(minimum = 0, maximum = 31536000)]
     pub retry_after_seconds: Option<u32>,
 }
@@ -114,23 +114,23 @@ pub struct LeaseExtension {
     pub seconds: i32,
 }
 
-/// A task that its agent cannot go on with.
+/// A task to requeue.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TaskRelease {
     pub lease_token: Uuid,
 }
 
-/// A task that its agent does not know what to do with, or cannot go on with at the moment.
+/// A task that its agent has no handler for, or cannot run right now.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TaskRefusal {
     pub lease_token: Uuid,
-    /// What it does not understand, or lacks; as of a failure.
+    /// The reason, in the same form as a failure's error.
     #[schema(value_type = String)]
     pub error: StorableText,
-    /// It knows such tasks and cannot do this one at the moment: then the task is offered again
-    /// whatever capabilities it asks for.
+    /// The agent supports this task but cannot run it now. The task is offered again, whatever its
+    /// required capabilities.
     #[serde(default)]
     #[schema(default = false)]
     pub for_now: bool,
@@ -139,7 +139,8 @@ pub struct TaskRefusal {
 /// Where a task stands after its agent reported.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskStanding {
-    /// The task that was reported on: this is its answer, and not some proxy's.
+    /// The task that was reported on, which shows that the response came from devart and not from a
+    /// proxy.
     pub task_id: Uuid,
     pub status: TaskStatus,
     /// When it will be tried again.

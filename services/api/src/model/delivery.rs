@@ -4,14 +4,14 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// What became of a delivery.
+/// The outcome of a webhook delivery.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeliveryOutcome {
     /// `accepted`, `duplicate` or `ignored`.
     pub status: String,
-    /// The task it made, or had made; of a workflow the first.
+    /// The task that it created, now or earlier; for a workflow, the first task.
     pub task_id: Option<Uuid>,
-    /// Why no task was made, or why a task and not the repository's workflow.
+    /// Why no task was created, or why a task was created instead of the repository's workflow.
     pub reason: Option<String>,
 }
 

@@ -16,7 +16,7 @@ use crate::error::ApiResult;
 pub struct Model {
     /// The id of its service.
     pub id: Uuid,
-    /// What clients ask for.
+    /// The model name that clients send to the gateway.
     pub name: String,
     pub provider: String,
     /// The provider's name for it.
@@ -38,8 +38,8 @@ pub struct Model {
     pub created_at: Timestamp,
 }
 
-/// A model to add or change. Prices are US dollars per million tokens. What is left out stays as it
-/// is or, for a new model, comes from the catalog.
+/// A model to add or change. Prices are US dollars per million tokens. Omitted fields are
+/// unchanged or, for a new model, come from the catalog.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewModel {

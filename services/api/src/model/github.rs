@@ -12,27 +12,26 @@ use super::scalar::Timestamp;
 use super::task::{TaskPriority, Trust};
 use crate::http::json::StorableText;
 
-/// What to say about a pull request: a comment, a review, the state of its check, or several of
-/// them.
+/// Feedback for a pull request: a comment, a review, a check status, or several of them.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PullRequestFeedback {
-    /// Left out: that of the task.
+    /// Default: that of the task.
     #[schema(example = "octocat/hello-world", max_length = 200)]
     pub repository: Option<String>,
-    /// Left out: that of the task.
+    /// Default: that of the task.
     #[schema(minimum = 1)]
     pub pull_number: Option<i32>,
-    /// The task that speaks. An agent has it in hand, and speaks only about its pull request.
+    /// The posting task. An agent must be running it, and can post only to its pull request.
     pub task_id: Option<Uuid>,
     /// With `task_id`, of an agent.
     pub lease_token: Option<Uuid>,
     pub comment: Option<FeedbackComment>,
     pub check: Option<FeedbackCheck>,
     pub review: Option<FeedbackReview>,
-    /// Whether it is said only if people have approved exactly this, whose approval it uses up.
-    /// Where they have not, the answer is 409 with the `action` to ask for at `/api/approvals`, as
-    /// subject `publish`.
+    /// Post only if exactly this content was approved, using up the approval. Otherwise the
+    /// response is 409 with the `action` to request at `/api/approvals`, with the subject
+    /// `publish`.
     #[serde(default)]
     #[schema(example = false)]
     pub approved: bool,
@@ -45,7 +44,7 @@ pub struct FeedbackComment {
     /// Markdown, of at most 200,000 characters.
     #[schema(value_type = String)]
     pub body: StorableText,
-    /// What tells the comments of devart apart; left out: that of the task.
+    /// Default: that of the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
@@ -67,10 +66,10 @@ pub struct FeedbackCheck {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub summary: Option<StorableText>,
-    /// Where there is more about it.
+    /// URL with more details.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub details_url: Option<String>,
-    /// How the check is called, `devart/` and more; left out: as that of the task.
+    /// The check's name, starting with `devart/`; default: that of the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
@@ -79,7 +78,7 @@ pub struct FeedbackCheck {
     pub head_sha: Option<String>,
 }
 
-/// Whether a check goes on.
+/// The status of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CheckStatus {
@@ -109,11 +108,11 @@ pub struct FeedbackReview {
     pub body: StorableText,
     #[serde(default)]
     pub event: ReviewEvent,
-    /// On lines of the diff, at most 300. What is on no line of it goes into the body instead, with
-    /// its place.
+    /// At most 300 line comments. A comment on a line outside the diff is added to the body with
+    /// its location.
     #[serde(default)]
     pub comments: Vec<FeedbackLine>,
-    /// What tells the reviews of devart apart; left out: that of the task.
+    /// Default: that of the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
@@ -122,7 +121,7 @@ pub struct FeedbackReview {
     pub head_sha: Option<String>,
 }
 
-/// What a review comes to, in GitHub's words.
+/// The verdict of a review, in GitHub's terms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum ReviewEvent {
@@ -138,10 +137,10 @@ pub enum ReviewEvent {
 pub struct FeedbackLine {
     #[schema(example = "src/lib.rs")]
     pub path: String,
-    /// The last one that it is about.
+    /// The last line of the comment's range.
     #[schema(minimum = 1)]
     pub line: i32,
-    /// The first one, of several.
+    /// The first line, for a multi-line comment.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub start_line: Option<i32>,
@@ -152,7 +151,7 @@ pub struct FeedbackLine {
     pub body: StorableText,
 }
 
-/// Which lines are counted.
+/// The side of the diff that the line numbers refer to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum DiffSide {
@@ -163,10 +162,10 @@ pub enum DiffSide {
     Left,
 }
 
-/// What becomes of feedback.
+/// The outcome of posting feedback.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct FeedbackTaken {
-    /// How many messages go to GitHub for it; what was said before is not said again.
+    /// How many messages were queued for GitHub; duplicates are skipped.
     pub messages: i32,
 }
 
@@ -181,17 +180,17 @@ pub struct PullRequest {
     pub title: Option<String>,
     pub url: Option<String>,
     pub author: Option<String>,
-    /// Into which branch it goes.
+    /// The base branch.
     pub base_ref: Option<String>,
-    /// From which branch it comes.
+    /// The head branch.
     pub head_ref: Option<String>,
-    /// Null: GitHub has not been asked yet, or does not tell.
+    /// Null if the files have not been or cannot be fetched from GitHub.
     pub files: Option<Vec<ChangedFile>>,
     /// Whether there are more files, or longer patches, than are kept.
     pub is_truncated: bool,
-    /// Why GitHub does not tell the files.
+    /// Why the files could not be fetched.
     pub failure: Option<String>,
-    /// What devart says about it, the oldest first; the latest 50.
+    /// The latest 50 posts by devart, oldest first.
     #[serde(default)]
     pub said: Vec<SaidToGithub>,
 }
@@ -200,7 +199,7 @@ pub struct PullRequest {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChangedFile {
     pub path: String,
-    /// Of a renamed one.
+    /// The previous name of a renamed file.
     pub previous_path: Option<String>,
     /// In GitHub's words: `added`, `modified`, `removed`, `renamed`, ...
     #[schema(example = "modified")]
@@ -213,7 +212,7 @@ pub struct ChangedFile {
     pub patch: Option<String>,
 }
 
-/// What devart says about a pull request.
+/// A post by devart on a pull request.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SaidToGithub {
     /// `comment`, `review` or `check`.
@@ -233,18 +232,18 @@ pub struct SaidToGithub {
     pub state: String,
 }
 
-/// A delivery that is asked for again.
+/// A redelivery request.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Redelivery {
-    /// As GitHub calls it.
+    /// GitHub's delivery ID.
     pub delivery_id: String,
 }
 
-/// What becomes of events of some repositories.
+/// A rule that turns repository events into tasks or runs.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct GithubRule {
     pub id: Uuid,
-    /// `owner/name`, `owner/*` or `*`: the most exact one counts.
+    /// `owner/name`, `owner/*` or `*`: the most specific rule applies.
     #[schema(example = "octocat/*")]
     pub repository: String,
     /// As GitHub calls it, with an action where the rule is for that alone: `issues.opened`.
@@ -252,18 +251,18 @@ pub struct GithubRule {
     pub event: String,
     /// The workflow that is started.
     pub workflow: Option<String>,
-    /// Without a workflow: what the agent of its task must be able to do.
+    /// Without a workflow: the task's required capabilities.
     pub required_capabilities: Option<Vec<String>>,
-    /// Of that task, or of the steps of the workflow that have none of their own.
+    /// Priority of the task, or of the workflow's task templates that set none.
     pub priority: TaskPriority,
-    /// `internal`: who can push there is trusted as one's own people. What comes from forks, or what
-    /// others can cause, never is.
+    /// `internal` trusts authors with push access. Forks and events that others can trigger are
+    /// never trusted.
     pub trust: Trust,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
 }
 
-/// A rule, in place of one for the same repositories and event.
+/// A rule. Replaces any rule for the same repositories and event.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewGithubRule {
@@ -277,14 +276,14 @@ pub struct NewGithubRule {
     pub event: String,
     /// By its name. Either this or `required_capabilities`.
     pub workflow: Option<String>,
-    /// What the agent of the task must be able to do.
+    /// The task's required capabilities.
     pub required_capabilities: Option<Vec<String>>,
-    /// Of that task, or of the steps of the workflow that have none of their own.
+    /// Priority of the task, or of the workflow's task templates that set none.
     #[serde(default = "critical")]
     #[schema(default = "CRITICAL")]
     pub priority: TaskPriority,
-    /// `internal`: who can push there is trusted as one's own people. What comes from forks, or what
-    /// others can cause, never is.
+    /// `internal` trusts authors with push access. Forks and events that others can trigger are
+    /// never trusted.
     #[serde(default = "external")]
     #[schema(default = "external")]
     pub trust: Trust,

@@ -35,7 +35,7 @@ pub struct Charge {
     pub amount_usd: Usd,
     pub usage: Option<Value>,
     pub kind: String,
-    /// The service that was asked for, when a substitute was billed.
+    /// The requested service, if its fallback was charged.
     pub delegated_from: Option<Uuid>,
     pub created_at: Timestamp,
 }
@@ -57,6 +57,6 @@ pub struct TaskHistory {
 pub struct HistoryQuery {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }

@@ -13,9 +13,9 @@ use crate::http::json::SmallJson;
 
 const MAX_TTL_SECONDS: u32 = 30 * 86_400;
 
-/// A call that is about to cost money: an estimate in dollars, or usage in units that have a price;
-/// with neither, what such calls cost lately. With both the estimate is held, and the usage is the
-/// most that the call can use.
+/// A call to reserve money for: an estimate in dollars, or usage in priced units. With neither, the
+/// recent cost of similar calls is reserved. With both, the estimate is reserved and the usage is
+/// the call's upper bound.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Dispatch {
@@ -32,11 +32,11 @@ pub struct Dispatch {
     pub task_id: Option<Uuid>,
     /// Must be the task's current lease.
     pub lease_token: Option<Uuid>,
-    /// The same key holds once.
+    /// Idempotency key.
     #[schema(min_length = 1, max_length = 200)]
     pub idempotency_key: Option<String>,
-    /// Whether a refused task waits for budget and asks people. False: it stays with the agent,
-    /// which may ask for less.
+    /// Whether a refused task waits for budget and requests approval. If false, it stays with the
+    /// agent, which may request less.
     #[serde(default = "yes")]
     #[schema(default = true)]
     pub ask: bool,
@@ -44,33 +44,34 @@ pub struct Dispatch {
     /// when left out.
     #[schema(minimum = 1, maximum = 2592000)]
     pub ttl_seconds: Option<u32>,
-    /// Whether the call can go out at once. When its time is up, what is held then counts as spent.
-    /// False: until `POST /api/charges/{hold_id}/dispatched`, it is given back instead.
+    /// Whether the call may be made immediately, in which case the hold is charged in full if it
+    /// expires. If false, an expired hold is released, until `POST
+    /// /api/charges/{hold_id}/dispatched`.
     #[serde(default = "yes")]
     #[schema(default = true)]
     pub dispatched: bool,
 }
 
-/// Says that a hold's call goes out now.
+/// Marks a hold's call as about to be made.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DispatchedRequest {
     /// Must be the current lease of the hold's task.
     pub lease_token: Option<Uuid>,
-    /// Whether no other call may have gone out with this hold.
+    /// Require that no other call was made with this hold.
     #[serde(default)]
     #[schema(default = false)]
     pub first: bool,
 }
 
-/// Whether the call may go out.
+/// Whether the call may be made.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Dispatched {
-    /// False: the hold is over, or another call was `first`; the call must not be made with it.
+    /// False if the hold has ended or another call was `first`; do not make the call.
     pub dispatched: bool,
 }
 
-/// More for an open hold: dollars, or usage at the prices that were pinned on it; or only time.
+/// Extends an open hold by dollars, by usage at the hold's prices, or only in time.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExtendRequest {
@@ -85,12 +86,12 @@ pub struct ExtendRequest {
     /// For how long from now it lasts at least: 1 second to 30 days, 10 minutes when left out.
     #[schema(minimum = 1, maximum = 2592000)]
     pub ttl_seconds: Option<u32>,
-    /// The same key extends once.
+    /// Idempotency key.
     #[schema(min_length = 1, max_length = 200)]
     pub idempotency_key: Option<String>,
 }
 
-/// What the gate says.
+/// The result of a reservation.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DispatchOutcome {
     pub admitted: bool,
@@ -98,15 +99,15 @@ pub struct DispatchOutcome {
     pub hold_id: Option<Uuid>,
     /// The service that is billed.
     pub service_id: Option<Uuid>,
-    /// The service that was asked for, when a substitute is billed.
+    /// The requested service, if its fallback was charged.
     pub delegated_from: Option<Uuid>,
     #[serde(default)]
     pub held_usd: Option<Usd>,
-    /// The most that the call can come to, where that is more than what is held: so much counts as
-    /// spent when nobody says what it cost.
+    /// The call's maximum cost, if higher than the hold. It is charged if the actual cost is never
+    /// reported.
     #[serde(default)]
     pub most_usd: Option<Usd>,
-    /// Why it was refused or delegated.
+    /// Why it was refused or sent to a fallback.
     pub reason: Option<String>,
     /// The reason for programs: budget_exceeded, service_suspended, service_disabled,
     /// service_deferred, price_unknown, no_estimate, too_much_held, stopped, paused; of an extension
@@ -117,26 +118,26 @@ pub struct DispatchOutcome {
     /// How much usage that buys: the mix that was asked for or, without usage, each unit alone.
     #[schema(value_type = Option<Object>)]
     pub max_affordable_units: Option<Map<String, Value>>,
-    /// When the hold ends by itself (RFC 3339).
+    /// When the hold expires (RFC 3339).
     pub expires_at: Option<String>,
     /// With a refusal: what limit refused (service, agent, task, run, user).
     #[serde(default)]
     pub scope: Option<String>,
     #[serde(default)]
     pub needed_usd: Option<Usd>,
-    /// With service_deferred: when its provider serves again (RFC 3339).
+    /// With service_deferred: when the deferral ends (RFC 3339).
     #[serde(default)]
     pub deferred_until: Option<String>,
-    /// With a refusal of a task that is no longer the agent's: AWAITING_APPROVAL, as people are
-    /// asked; TODO or SCHEDULED where the agent has left as many tasks to wait as it may, and the
-    /// task is offered to others, and to the agent after a while.
+    /// If the refusal took the task from the agent: AWAITING_APPROVAL while it waits for budget, or
+    /// TODO or SCHEDULED if the agent has reached its limit of waiting tasks. The task is then
+    /// offered to other agents, and to this one later.
     #[serde(default)]
     pub task_status: Option<String>,
     #[serde(default)]
     pub approval_id: Option<Uuid>,
 }
 
-/// The real cost: dollars, or usage at the prices that were in force when the money was set aside.
+/// The actual cost: dollars, or usage at the prices in effect when the money was reserved.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SettleRequest {
@@ -157,7 +158,7 @@ pub struct Settlement {
     pub overage_usd: Usd,
     /// The hold had expired or was released.
     pub late: bool,
-    /// The hold's time was up, so all of it counted as spent: this cost replaces that.
+    /// The hold had expired and was charged in full; this cost replaces that charge.
     #[serde(default)]
     pub presumed: bool,
     /// The service's budget is used up.
@@ -166,7 +167,7 @@ pub struct Settlement {
     pub remaining_usd: Option<Usd>,
 }
 
-/// What a charge really came to.
+/// The actual amount of a charge.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CorrectionRequest {
@@ -192,22 +193,22 @@ pub struct Correction {
     pub remaining_usd: Option<Usd>,
 }
 
-/// Gives the money of a hold back.
+/// Releases a hold.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReleaseRequest {
-    /// Only if no call went out with this hold, and none does from then on. For the agent that made
-    /// it.
+    /// Release only if no call was made with this hold, and prevent later calls. For the agent that
+    /// created the hold.
     #[serde(default)]
     #[schema(default = false)]
     pub unused: bool,
 }
 
-/// Whether money was given back.
+/// Whether money was released.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Release {
-    /// False: the hold was settled or released before, or has expired; or a call went out with it
-    /// that was to be `unused`.
+    /// False if the hold was already settled, released or expired, or if `unused` was set and a
+    /// call was made.
     pub released: bool,
 }
 

@@ -17,20 +17,20 @@ use crate::http::json::SmallJson;
 pub struct KnowledgeDocument {
     pub id: Uuid,
     pub title: String,
-    /// What names it: a path or an address, say.
+    /// Identifies the document, such as a path or a URL.
     pub source: Option<String>,
-    /// What searches can ask for.
+    /// Metadata that searches can filter on.
     #[schema(value_type = Object)]
     pub metadata: Value,
-    /// `external`: strangers wrote it. Agents see it only while they work on something from outside.
+    /// `external` marks untrusted input. Agents see it only while working on an untrusted task.
     #[schema(value_type = Trust)]
     pub trust: String,
-    /// PENDING until it is embedded, then READY; FAILED when that cannot be done. It is found by its
-    /// words all the time.
+    /// PENDING until it is embedded, then READY; FAILED when that cannot be done. Keyword search
+    /// works in every state.
     pub status: String,
     /// Why it cannot be embedded.
     pub error: Option<String>,
-    /// Into how many it is cut.
+    /// The number of chunks.
     pub passages: i64,
     pub embedding_model: Option<String>,
     pub created_by: Option<Uuid>,
@@ -55,11 +55,11 @@ pub struct NewKnowledge {
     pub title: String,
     /// Text or Markdown, at most 1 MiB with all of the request.
     pub content: String,
-    /// An object that searches can ask for, at most 16 KiB.
+    /// An object that searches can filter on, at most 16 KiB.
     #[serde(default = "SmallJson::empty_object")]
     #[schema(value_type = Object)]
     pub metadata: SmallJson,
-    /// What names it: added again under the same source it replaces what was there.
+    /// Identifies the document. Adding one with the same source replaces it.
     pub source: Option<String>,
     #[serde(default)]
     pub trust: Trust,
@@ -70,11 +70,11 @@ pub struct NewKnowledge {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct KnowledgeFilter {
-    /// The one of this source.
+    /// Only the document with this source.
     pub source: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -82,7 +82,7 @@ pub struct KnowledgeFilter {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KnowledgeSearch {
-    /// In words, as one would ask a colleague; 1 to 2000 characters.
+    /// A natural-language query of 1 to 2000 characters.
     #[schema(example = "How do I stop all agents?")]
     pub query: String,
     /// How many passages to give at most.
@@ -95,11 +95,11 @@ pub struct KnowledgeSearch {
     pub filter: SmallJson,
 }
 
-/// The passages that say most about it, the best first.
+/// The most relevant passages, best first.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct FoundKnowledge {
     pub items: Vec<FoundPassage>,
-    /// What compared meanings; null when only words were.
+    /// The embedding model; null if only keyword search was used.
     pub embedding_model: Option<String>,
 }
 
@@ -110,10 +110,10 @@ pub struct FoundPassage {
     pub document_id: Uuid,
     /// Of its document.
     pub title: String,
-    /// Titles within the document above it.
+    /// The headings above it in the document.
     pub headings: String,
     pub content: String,
-    /// Where the words are, between `**`.
+    /// An excerpt with matches between `**`.
     pub highlights: String,
     #[schema(value_type = Object)]
     pub metadata: Value,
@@ -122,13 +122,13 @@ pub struct FoundPassage {
     pub trust: String,
     /// 1 / (60 + rank), added for both ranks.
     pub score: f64,
-    /// Its place among those with the words; null where it has none of them.
+    /// Its rank in keyword search; null if no keyword matches.
     pub text_rank: Option<i32>,
-    /// Its place by meaning.
+    /// Its rank in semantic search.
     pub vector_rank: Option<i32>,
-    /// The cosine similarity of meanings.
+    /// The cosine similarity of the embeddings.
     pub similarity: Option<f64>,
-    /// What compared meanings; null when only words were.
+    /// The embedding model; null if only keyword search was used.
     pub embedding_model: Option<String>,
 }
 

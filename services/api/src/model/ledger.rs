@@ -15,8 +15,8 @@ use crate::http::service_name::ServiceRef;
 pub struct LedgerEntry {
     pub id: Uuid,
     pub created_at: Timestamp,
-    /// `settle`, `overage` and `adjustment` are spent; `hold` and `release` are set aside and given
-    /// back.
+    /// `settle`, `overage` and `adjustment` are charges; `hold` reserves money and `release`
+    /// releases it.
     pub kind: String,
     pub amount_usd: Usd,
     pub service_id: Uuid,
@@ -27,11 +27,11 @@ pub struct LedgerEntry {
     pub attempt: Option<i32>,
     /// What was used, by unit.
     pub usage: Option<Value>,
-    /// The service that was asked for, when a substitute was billed.
+    /// The requested service, if its fallback was charged.
     pub delegated_from: Option<Uuid>,
     /// The charge that this one corrects.
     pub corrects: Option<Uuid>,
-    /// Why it does.
+    /// The reason for the correction.
     pub reason: Option<String>,
 }
 
@@ -56,6 +56,6 @@ pub struct LedgerFilter {
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }

@@ -25,7 +25,7 @@ pub enum ItemType {
 /// Whether a version can be installed.
 pub type ItemStatus = Label<status::ItemStatus>;
 
-/// A version of a workflow or an agent. It stays as it is, but for its status.
+/// A version of a workflow or an agent. Only its status can change.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Item {
     pub id: Uuid,
@@ -49,16 +49,16 @@ pub struct Item {
     pub observed: Json<Figures>,
 }
 
-/// What was observed here in the last 30 days, by the ledger.
+/// Usage in the last 30 days, from the ledger.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Figures {
-    /// Runs of the workflow, or tasks of the agent, that have ended; about, where there were many.
+    /// Finished runs of the workflow or tasks of the agent; approximate for large counts.
     pub uses: u64,
     /// How many of them failed, from 0 to 1.
     pub failure_rate: Option<f64>,
-    /// Half of them cost no more.
+    /// Median cost.
     pub p50_cost_usd: Option<Usd>,
-    /// 95 of 100 cost no more.
+    /// 95th percentile cost.
     pub p95_cost_usd: Option<Usd>,
 }
 
@@ -77,16 +77,16 @@ pub struct WholeItem {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewItem {
-    /// owner/name, in small letters, digits and `-`.
+    /// owner/name, in lowercase letters, digits and `-`.
     #[schema(example = "acme/review")]
     pub name: String,
     /// A semantic version that was not published yet.
     #[schema(example = "1.2.0")]
     pub version: String,
     pub r#type: ItemType,
-    /// For people; of a workflow its own when left out.
+    /// Default for a workflow: its own description.
     pub description: Option<String>,
-    /// Words of small letters, digits and `-`.
+    /// Words of lowercase letters, digits and `-`.
     #[serde(default)]
     pub tags: Vec<String>,
     pub repository_url: Option<String>,
@@ -102,7 +102,7 @@ pub struct NewItem {
 pub struct NewItemStatus {
     /// `active`, `deprecated` or `yanked`.
     pub status: ItemStatus,
-    /// For people.
+    /// Shown to users.
     pub reason: Option<String>,
 }
 
@@ -110,7 +110,7 @@ pub struct NewItemStatus {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Yank {
-    /// For people.
+    /// Shown to users.
     pub reason: Option<String>,
 }
 
@@ -118,14 +118,14 @@ pub struct Yank {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Installation {
-    /// What it is called here; its name in the marketplace when left out.
+    /// The agent's name; default: its name in the marketplace.
     pub agent_name: Option<String>,
     /// What its `configuration_schema` asks for. It is not stored.
     #[schema(value_type = Option<Value>)]
     pub configuration: Option<SmallJson>,
 }
 
-/// What is here now.
+/// The installed item.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Installed {
     pub item_id: Uuid,
@@ -157,16 +157,16 @@ pub struct ItemFilter {
     pub q: Option<String>,
     pub tag: Option<String>,
     pub r#type: Option<ItemType>,
-    /// By name when left out.
+    /// Default: by name.
     #[param(inline)]
     pub sort: Option<ItemOrder>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
-/// What comes first.
+/// The sort order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ItemOrder {
@@ -182,7 +182,7 @@ pub enum ItemOrder {
 pub struct VersionFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 

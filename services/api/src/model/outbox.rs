@@ -34,16 +34,16 @@ pub struct OutboxRow {
 #[into_params(parameter_in = Query)]
 pub struct OutboxFilter {
     pub topic: Option<String>,
-    /// Only those that were given up.
+    /// Only dead letters.
     #[param(default = false)]
     pub buried: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }
 
-/// Buried messages: `ids` or `topic`, one of the two.
+/// Selects dead letters by either `ids` or `topic`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BuriedRows {
@@ -53,10 +53,10 @@ pub struct BuriedRows {
     pub topic: Option<String>,
 }
 
-/// Of how many messages it was true.
+/// The number of messages affected.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct HandledRows {
-    /// With a topic: ask again until it is 0.
+    /// With a topic: repeat the request until it is 0.
     pub count: i32,
 }
 

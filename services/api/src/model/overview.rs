@@ -11,14 +11,14 @@ use super::scalar::{Timestamp, Usd};
 use super::service::ServiceState;
 use super::task::TaskStatus;
 
-/// What people see first.
+/// The system overview.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Overview {
-    /// Whether everything is.
+    /// Whether everything is stopped.
     pub stopped: bool,
     /// Since 0:00 UTC, over all services.
     pub spent_today_usd: Usd,
-    /// Set aside now, over all services.
+    /// Currently reserved, across all services.
     pub held_usd: Usd,
     /// The ten services that are nearest to their limits, suspended ones first.
     pub limits: Vec<NearLimit>,
@@ -32,7 +32,7 @@ pub struct Overview {
     pub hours: Vec<WorkHour>,
 }
 
-/// A service and its limit, in the open window.
+/// A service and its limit, in the current window.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct NearLimit {
     pub service_id: Uuid,
@@ -43,7 +43,7 @@ pub struct NearLimit {
     pub held_usd: Usd,
     /// Null: never.
     pub window_end: Option<Timestamp>,
-    /// Its provider serves again then; null: it does.
+    /// When its deferral ends; null if it is not deferred.
     pub deferred_until: Option<Timestamp>,
 }
 
@@ -52,7 +52,7 @@ pub struct NearLimit {
 pub struct TaskCount {
     pub status: TaskStatus,
     pub tasks: i64,
-    /// There are at least so many: counting ended there.
+    /// The count is a lower bound.
     pub is_more: bool,
 }
 
@@ -61,16 +61,16 @@ pub struct TaskCount {
 pub struct AgentCount {
     pub status: AgentStatus,
     pub agents: i64,
-    /// What they have in hand, as of their last heartbeats.
+    /// Their running tasks, as of their last heartbeats.
     pub active_tasks: i64,
 }
 
-/// How much of a kind waits for people.
+/// The number of inbox items of one kind.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WaitingCount {
     /// As in the inbox.
     pub kind: String,
-    /// 1000: at least so many.
+    /// Capped at 1000.
     pub items: i64,
 }
 
@@ -81,12 +81,12 @@ pub struct WorkHour {
     pub hour: Timestamp,
     /// How many tasks were done.
     pub done: i64,
-    /// How many failed for good.
+    /// How many failed permanently.
     pub failed: i64,
     pub spent_usd: Usd,
 }
 
-/// Whether the parts work.
+/// The health of each component.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SystemHealth {
     pub maintenance: PeriodicWork,
@@ -108,16 +108,17 @@ pub struct RunnerHealth {
     pub problem: Option<String>,
 }
 
-/// What is done all the time: retries, leases, schedules, sums.
+/// Maintenance: retries, leases, schedules and rollups.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct PeriodicWork {
-    /// How long ago all of it was last done.
+    /// Time since the last complete run.
     pub seconds_since_success: f64,
-    /// How many things it met an error with, which come again.
+    /// The number of items that failed and will be retried.
     pub put_off: i64,
 }
 
-/// A program between devart and something else. One with topics and without connections is down.
+/// A service that connects devart to an external system. It is down if it has topics but no
+/// connections.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct BridgeHealth {
     #[schema(example = "telegram")]
@@ -128,40 +129,40 @@ pub struct BridgeHealth {
     pub connections: i64,
 }
 
-/// Messages that are on their way out.
+/// Undelivered messages.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct OutboxTopic {
     pub topic: String,
     pub waiting: i64,
     pub leased: i64,
-    /// Given up: they wait for an admin.
+    /// Dead letters, which wait for an admin.
     pub buried: i64,
-    /// Of those that are not buried.
+    /// Excluding dead letters.
     pub oldest_at: Option<Timestamp>,
     /// Of the newest failure; only for admins.
     pub last_error: Option<String>,
 }
 
-/// Something that people were told.
+/// An alert.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Alert {
     pub id: Uuid,
     #[schema(example = "budget_threshold")]
     pub kind: String,
-    /// Alerts of one key are about the same.
+    /// Alerts with the same key have the same subject.
     pub key: Option<String>,
     /// What it says, by its kind.
     pub payload: Value,
     pub created_at: Timestamp,
 }
 
-/// A delivery from outside.
+/// An incoming webhook delivery.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct WebhookDelivery {
     pub id: Uuid,
     #[schema(example = "github")]
     pub source: String,
-    /// As its sender calls it.
+    /// The sender's ID for it.
     pub delivery_id: String,
     #[schema(example = "pull_request")]
     pub event: String,
@@ -191,6 +192,6 @@ pub struct WebhookDelivery {
 pub struct PageQuery {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }

@@ -11,7 +11,7 @@ use super::scalar::Timestamp;
 use super::service_account::AppRole;
 use crate::error::{ApiError, ApiResult};
 
-/// Somebody with an account, or an invitation.
+/// A user with an account or an invitation.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Person {
     #[serde(skip)]
@@ -26,8 +26,7 @@ pub struct Person {
     pub last_sign_in_at: Option<Timestamp>,
     /// Null: they have an account.
     pub invited_until: Option<Timestamp>,
-    /// Where else they are known who may act for the account: at GitHub, at Telegram. Only for
-    /// admins.
+    /// Linked GitHub and Telegram identities that can act for the account. Only for admins.
     pub known_at: Vec<String>,
 }
 
@@ -38,11 +37,11 @@ pub struct Person {
 pub struct PersonFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
-/// Somebody to invite.
+/// A user to invite.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Invitation {
@@ -51,7 +50,7 @@ pub struct Invitation {
     pub role: AppRole,
 }
 
-/// Somebody who is invited.
+/// An invited user.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct InvitedPerson {
     pub id: Uuid,
@@ -63,31 +62,32 @@ pub struct InvitedPerson {
     pub is_mailed: bool,
 }
 
-/// What somebody may do.
+/// A user's role.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PersonRole {
-    /// Null: nothing.
+    /// Null means no access.
     // Not left out by mistake: that would take it away.
     #[serde(deserialize_with = "Option::deserialize")]
     #[schema(required = true)]
     pub role: Option<AppRole>,
 }
 
-/// A key that somebody has given out and may know.
+/// A key that a user issued and may still know.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct GivenKey {
-    /// Of an agent, whose key works on; else of a script, which may do no more than the person.
+    /// True for an agent's key, which keeps working. A service account's key is limited to the
+    /// user's current role.
     pub is_agents: bool,
-    /// The name of the agent or script.
+    /// The name of the agent or service account.
     pub holder: String,
     pub key_id: String,
 }
 
-/// What is left to do about somebody who may do less now, or has gone.
+/// Follow-up after a user was demoted or removed.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct GivenKeys {
-    /// To be replaced.
+    /// Keys to rotate.
     pub keys: Vec<GivenKey>,
 }
 
@@ -97,7 +97,7 @@ impl Validate for Invitation {
             Some(_) => Ok(()),
             None => Err(ApiError::invalid(
                 "email",
-                "email must be an address, as ada@example.org",
+                "email must be an email address, such as ada@example.org",
             )),
         }
     }

@@ -22,7 +22,7 @@ pub struct ServicePrice {
     pub effective_to: Option<Timestamp>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
-    /// A call that uses more than so many pays `usd_per_unit_above` for each of them.
+    /// A call that uses more units than this pays `usd_per_unit_above` for all of them.
     pub above_units: Option<Usd>,
     pub usd_per_unit_above: Option<Usd>,
 }
@@ -36,10 +36,10 @@ pub struct NewServicePrice {
     /// At most twelve decimals.
     #[schema(minimum = 0)]
     pub usd_per_unit: Usd,
-    /// Left out: now.
+    /// Default: now.
     pub effective_from: Option<Timestamp>,
-    /// A call that uses more than so many pays `usd_per_unit_above` for each of them: a long
-    /// context. Both or neither.
+    /// A call that uses more units than this pays `usd_per_unit_above` for all of them, as with
+    /// long contexts. Set both or neither.
     #[schema(minimum = 0)]
     pub above_units: Option<Usd>,
     /// Not less than `usd_per_unit`.
@@ -54,11 +54,11 @@ pub struct NewServicePrice {
 pub struct PriceFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
-/// What a price should have been; what is left out stays.
+/// A price correction. Omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceCorrection {
@@ -67,10 +67,10 @@ pub struct PriceCorrection {
     pub usd_per_unit: Option<Usd>,
     /// Between the starts of the prices before and after it.
     pub effective_from: Option<Timestamp>,
-    /// A call that uses more than so many pays `usd_per_unit_above` for each of them.
+    /// A call that uses more units than this pays `usd_per_unit_above` for all of them.
     #[schema(minimum = 0)]
     pub above_units: Option<Usd>,
-    /// Not less than `usd_per_unit`; the same: the threshold is none.
+    /// At least `usd_per_unit`. An equal value disables the threshold.
     #[schema(minimum = 0)]
     pub usd_per_unit_above: Option<Usd>,
 }
@@ -79,7 +79,7 @@ pub struct PriceCorrection {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceEnd {
-    /// Left out: now. Not after its start: the price is taken back.
+    /// Default: now. A time at or before the price's start cancels the price.
     pub effective_to: Option<Timestamp>,
 }
 

@@ -4,17 +4,17 @@ use devart_kit::auth::PublicKey;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// What this API's tokens can be checked with.
+/// The keys that verify this API's tokens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct PublishedKeys {
-    /// The first one signs. Empty while a secret does.
+    /// The first one signs. Empty when tokens are signed with a secret.
     pub keys: Vec<PublishedKey>,
 }
 
 /// A key of the curve P-256.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct PublishedKey {
-    /// What tokens call it.
+    /// The key ID used in tokens.
     pub kid: String,
     #[schema(example = "EC")]
     pub kty: &'static str,

@@ -13,7 +13,7 @@ use super::scalar::{Timestamp, Usd};
 use crate::http::json::TaskJson;
 use crate::model::task::{TaskStatus, Trust};
 
-/// How a run stands.
+/// The status of a run.
 pub type RunStatus = Label<status::RunStatus>;
 
 /// A run of a workflow.
@@ -31,7 +31,7 @@ pub struct Run {
     pub started_by: Option<Uuid>,
     pub started_at: Timestamp,
     pub finished_at: Option<Timestamp>,
-    /// What its tasks and all below them have cost so far.
+    /// The cost so far of its tasks and their descendants.
     pub cost_usd: Option<Usd>,
     pub trust: Trust,
     /// The run whose results it reuses.
@@ -44,11 +44,11 @@ pub struct Run {
     pub templates_done: i64,
 }
 
-/// What became of a template in a run.
+/// The state of a task template in a run.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct RunTemplate {
     pub key: String,
-    /// In an order in which each comes after those that it depends on.
+    /// In dependency order.
     pub position: i32,
     pub level: i32,
     pub depends_on: Vec<String>,
@@ -64,11 +64,11 @@ pub struct RunTemplate {
     pub task_id: Option<Uuid>,
     pub started_at: Option<Timestamp>,
     pub finished_at: Option<Timestamp>,
-    /// What its tasks and all below them have cost so far.
+    /// The cost so far of its tasks and their descendants.
     pub cost_usd: Usd,
 }
 
-/// A run, and how far each of its templates is.
+/// A run with the progress of each task template.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct RunDetail {
     #[serde(flatten)]
@@ -85,7 +85,7 @@ pub struct RunFilter {
     pub workflow_id: Option<Uuid>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 

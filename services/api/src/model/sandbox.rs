@@ -23,7 +23,7 @@ const USUAL_SECONDS: i32 = 60;
 /// What is waited for one sandbox.
 const LONGEST_WAIT_SECONDS: u32 = 30;
 
-/// What has become of a sandbox.
+/// The status of a sandbox.
 pub type SandboxStatus = Label<status::SandboxStatus>;
 
 /// A sandbox.
@@ -37,26 +37,26 @@ pub struct Sandbox {
     pub task_id: Option<Uuid>,
     pub status: SandboxStatus,
     pub image: String,
-    /// What `image` meant when it began, in a cluster. It stays that one.
+    /// The digest that `image` resolved to at the start, on a cluster. It does not change.
     pub image_digest: Option<String>,
     #[schema(value_type = SandboxResources)]
     pub resources: Value,
-    /// What can be reached from it, as `host:port` or CIDR; empty: nothing.
+    /// Allowed network destinations, as `host:port` or CIDR; empty means none.
     pub egress: Vec<String>,
     pub runtime_class: Option<String>,
     pub ttl_seconds: i32,
-    /// When it ends by itself.
+    /// When it expires.
     pub expires_at: Option<Timestamp>,
-    /// What makes it run: `kubernetes`, or `local`, which isolates less.
+    /// The runner: `kubernetes`, or `local`, which isolates less.
     pub runner: Option<String>,
     /// How it isolates, and what of it is not enforced, in words.
     pub enforced: Option<String>,
     pub namespace: Option<String>,
     pub pod_name: Option<String>,
     pub node: Option<String>,
-    /// Why it is as it is, for people.
+    /// A readable explanation of its status.
     pub phase_reason: Option<String>,
-    /// Why devart or people suspended or ended it.
+    /// Why devart or a user suspended or ended it.
     pub reason: Option<String>,
     /// Of its main process, once that has ended.
     pub exit_code: Option<i32>,
@@ -79,19 +79,19 @@ pub struct SandboxResources {
     pub disk_mib: Option<i32>,
 }
 
-/// A sandbox to make.
+/// A sandbox to create.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewSandbox {
-    /// What it runs. Without it that of the setting `sandbox_image`.
+    /// The image; default: the setting `sandbox_image`.
     pub image: Option<String>,
-    /// The task that it is for, which the agent has in hand.
+    /// The task that it belongs to, which the agent must be running.
     pub task_id: Option<Uuid>,
     /// With `task_id`: its current lease. The sandbox ends with it.
     pub lease_token: Option<Uuid>,
-    /// What is left out is as the settings say.
+    /// Omitted limits default to the settings.
     pub resources: Option<SandboxResources>,
-    /// What it may reach, as `host:port` or CIDR. Nothing unless it stands here.
+    /// Allowed network destinations, as `host:port` or CIDR. All others are blocked.
     #[serde(default)]
     pub egress: Vec<String>,
     /// How long it lasts, unless it is extended. No longer than the setting `sandbox_max_seconds`.
@@ -105,7 +105,7 @@ pub struct NewSandbox {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxExtension {
-    /// Counted from its present end. That stays within the setting `sandbox_max_seconds` from now.
+    /// Added to its current expiry, up to the setting `sandbox_max_seconds` from now.
     #[schema(minimum = 1, maximum = 2_592_000)]
     pub seconds: i32,
 }
@@ -114,7 +114,7 @@ pub struct SandboxExtension {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxEnd {
-    /// For people.
+    /// Shown to users.
     #[schema(min_length = 1, max_length = 1000)]
     pub reason: Option<String>,
 }
@@ -128,20 +128,20 @@ pub struct SandboxCommand {
     pub command: Vec<String>,
     /// What it reads from its standard input; nothing by default.
     pub stdin: Option<String>,
-    /// When it is ended.
+    /// The timeout.
     #[serde(default = "usual_seconds")]
     #[schema(minimum = 1, maximum = 3600, default = 60)]
     pub timeout_seconds: i32,
 }
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CommandOutcome {
-    /// Null: its time was up, and it was ended. 128 and more: a signal ended it.
+    /// Null if it timed out. 128 or more means that a signal ended it.
     pub exit_code: Option<i32>,
     pub stdout: String,
     pub stderr: String,
-    /// Whether it said more than is here, which is at most 1 MiB of each.
+    /// Whether the output was truncated, at 1 MiB per stream.
     pub is_truncated: bool,
 }
 
@@ -149,22 +149,22 @@ pub struct CommandOutcome {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxTokenRequest {
-    /// Good for one exchange. When its answer was lost, the same request with the same
-    /// `Idempotency-Key` is answered the same for a minute.
+    /// Valid for one exchange. A retry with the same `Idempotency-Key` returns the same response
+    /// for one minute.
     pub token: String,
 }
 
 /// For the program in a sandbox, which acts for its task alone.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SandboxToken {
-    /// Counts as long as the sandbox runs and the lease of its task lasts.
+    /// Valid while the sandbox runs and its task's lease lasts.
     pub access_token: String,
     #[schema(example = "bearer")]
     pub token_type: &'static str,
     /// Seconds.
     pub expires_in: i64,
     pub task_id: Uuid,
-    /// Good for the next exchange, and for one.
+    /// The single-use token for the next exchange.
     pub next_token: String,
 }
 
@@ -194,7 +194,7 @@ pub struct SandboxFilter {
     pub live: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -203,7 +203,7 @@ pub struct SandboxFilter {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct SandboxWait {
-    /// Until it runs or has ended. 0: it is answered as it is.
+    /// Wait up to this long for it to run or end. 0 returns immediately.
     #[param(minimum = 0, maximum = 30, default = 0)]
     pub wait_seconds: Option<u32>,
 }
@@ -213,16 +213,16 @@ pub struct SandboxWait {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct SandboxLogQuery {
-    /// Go on until the sandbox ends.
+    /// Follow the log until the sandbox ends.
     #[serde(default)]
     pub follow: bool,
-    /// Begin so many lines before its end.
+    /// Start this many lines from the end.
     #[serde(default = "usual_lines")]
     #[param(minimum = 1, maximum = 10000, default = 1000)]
     pub tail_lines: u32,
 }
 
-/// An archive of `tar`. It passes by as bytes, so this type stands in the document only.
+/// A `tar` archive, streamed as bytes.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct Archive(());

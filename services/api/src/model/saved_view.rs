@@ -15,20 +15,20 @@ pub struct SavedView {
     #[schema(example = "tasks")]
     pub page: String,
     pub name: String,
-    /// As it stands in the page's address.
+    /// The query string of the page's URL.
     #[schema(example = "status=FAILED&flagged=true")]
     pub query: String,
     pub updated_at: Timestamp,
 }
 
-/// All views of a person.
+/// All saved views of a user.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SavedViews {
     /// By page and name; at most 100.
     pub items: Vec<SavedView>,
 }
 
-/// A view to keep, in place of one of the same page and name.
+/// A view to save. Replaces one with the same page and name.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewView {

@@ -10,7 +10,7 @@ use super::Validate;
 use super::scalar::Timestamp;
 use crate::http::json::TaskJson;
 
-/// What becomes of a start when the run before it is still open.
+/// What to do if the previous run has not finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -54,7 +54,7 @@ pub struct NewSchedule {
     pub name: String,
     /// The workflow's name.
     pub workflow: String,
-    /// Minute, hour, day of the month, month and weekday, or `@daily` and its like.
+    /// Cron expression (minute, hour, day of month, month, weekday), or an alias such as `@daily`.
     pub cron: String,
     /// UTC when left out.
     pub time_zone: Option<String>,
@@ -63,10 +63,10 @@ pub struct NewSchedule {
     pub variables: TaskJson,
     /// `skip` when left out.
     pub overlap: Option<Overlap>,
-    /// How late a start may still be made up for; 3600 when left out.
+    /// How late a missed start may still run; default 3600.
     #[schema(minimum = 0, maximum = 2592000)]
     pub catch_up_seconds: Option<i32>,
-    /// Each start comes up to so much later.
+    /// Maximum random delay added to each start.
     #[schema(minimum = 0, maximum = 86400)]
     pub jitter_seconds: Option<i32>,
     /// It pauses itself after so many failed runs in a row; 5 when left out, 0: never.
@@ -74,7 +74,7 @@ pub struct NewSchedule {
     pub pause_after_failures: Option<i32>,
 }
 
-/// Changes to a schedule. What is left out stays.
+/// Changes to a schedule. Omitted fields are unchanged.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduleChanges {
@@ -100,7 +100,7 @@ pub struct ScheduleChanges {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 0, maximum = 1000)]
     pub pause_after_failures: Option<i32>,
-    /// False pauses it; true lets it go on with the next start to come.
+    /// False pauses it; true resumes it from the next start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_active: Option<bool>,
 }
@@ -112,7 +112,7 @@ pub struct ScheduleChanges {
 pub struct ScheduleFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -146,7 +146,7 @@ pub struct NextStarts {
     pub items: Vec<Timestamp>,
 }
 
-/// A start that was made, or was not.
+/// A scheduled start, made or skipped.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Start {
     #[serde(skip)]
@@ -165,7 +165,7 @@ pub struct Start {
 pub struct StartQuery {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i64>,
 }
 

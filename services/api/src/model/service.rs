@@ -21,7 +21,7 @@ pub enum ServiceState {
     Disabled,
 }
 
-/// How often a budget starts again.
+/// How often a budget resets.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema,
 )]
@@ -55,11 +55,11 @@ pub struct Service {
     /// A hard limit refuses and suspends; a soft one only alerts.
     pub hard_limit: bool,
     pub created_at: Timestamp,
-    /// Its provider serves again then; null: it does.
+    /// When its deferral ends; null if it is not deferred.
     pub deferred_until: Option<Timestamp>,
-    /// Why, in the words of whoever put it off.
+    /// The reason for the deferral.
     pub deferred_reason: Option<String>,
-    /// Held at least for a call whose cost nobody estimated; null: such calls need a history.
+    /// The minimum hold for a call without an estimate. If null, such calls need a cost history.
     pub estimate_floor_usd: Option<Usd>,
 }
 
@@ -84,18 +84,17 @@ pub struct ServiceStatus {
     pub hard_limit: bool,
     pub created_at: Timestamp,
     pub window_start: Timestamp,
-    /// When the budget starts again; null: never.
+    /// When the budget resets; null if it never resets.
     pub window_end: Option<Timestamp>,
-    /// Its provider serves again then; null: it does.
+    /// When its deferral ends; null if it is not deferred.
     pub deferred_until: Option<Timestamp>,
-    /// Why, in the words of whoever put it off.
+    /// The reason for the deferral.
     pub deferred_reason: Option<String>,
-    /// Held at least for a call whose cost nobody estimated; null: such calls need a history.
+    /// The minimum hold for a call without an estimate. If null, such calls need a cost history.
     pub estimate_floor_usd: Option<Usd>,
 }
 
-/// Until when a service is put off: a moment or a delay, one of the two. A moment that is past ends
-/// it.
+/// Defers a service, either until a time or for a duration. A past time ends the deferral.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Deferral {
@@ -103,7 +102,7 @@ pub struct Deferral {
     /// From now on; 0 ends it.
     #[schema(minimum = 0, maximum = 31536000)]
     pub seconds: Option<f64>,
-    /// For people; cut at 1000 characters.
+    /// Shown to users; truncated at 1000 characters.
     pub reason: Option<String>,
 }
 
@@ -119,11 +118,11 @@ pub struct NewService {
     pub budget_usd: Option<Usd>,
     #[serde(default)]
     pub period: BudgetPeriod,
-    /// Whose calendar the period follows.
+    /// Time zone in which the period resets.
     #[serde(default = "utc")]
     #[schema(default = "UTC")]
     pub time_zone: String,
-    /// Used instead when this one is suspended or exhausted.
+    /// The fallback, used when this service is suspended or exhausted.
     pub substitute_service_id: Option<Uuid>,
     /// Percentages of the budget at which an alert goes out.
     #[serde(default = "default_thresholds")]
@@ -133,7 +132,7 @@ pub struct NewService {
     pub hard_limit: bool,
 }
 
-/// Changes to a service. What is left out stays; null clears.
+/// Changes to a service. Omitted fields are unchanged; null clears.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ServiceChanges {
@@ -175,7 +174,7 @@ pub struct ServiceChanges {
     pub alert_thresholds: Option<Vec<i32>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hard_limit: Option<bool>,
-    /// Held at least for a call whose cost nobody estimated.
+    /// The minimum hold for a call without an estimate.
     #[serde(
         default,
         deserialize_with = "present",
@@ -202,7 +201,7 @@ pub struct BudgetIncrease {
 pub struct ServiceFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -214,23 +213,23 @@ pub struct NewCharge {
     pub amount_usd: Usd,
     /// The task it is for.
     pub task_id: Option<Uuid>,
-    /// The same key charges once.
+    /// Idempotency key.
     #[schema(min_length = 1, max_length = 200)]
     pub idempotency_key: Option<String>,
-    /// Whether the money is gone already: then no limit refuses the charge, and what crosses one
-    /// suspends the service. False: it is about to be, if there is room for it. Defaults to false
-    /// for versions 0.1 and 0.2 of the Python SDK, which expect a refusal over the limit.
+    /// Whether the money is already spent. If true, the charge is recorded even over budget, and
+    /// exceeding a limit suspends the service. If false, a charge over budget is refused. Defaults
+    /// to false for versions 0.1 and 0.2 of the Python SDK, which expect that refusal.
     #[schema(default = true, nullable = false)]
     pub spent: Option<bool>,
 }
 
-/// What came of a charge.
+/// The result of a charge.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ChargeOutcome {
     pub success: bool,
     /// The service that was billed.
     pub charged_service_id: Option<Uuid>,
-    /// A substitute was billed.
+    /// A fallback service was charged.
     #[serde(default)]
     pub delegated: bool,
     /// The charge used up the budget.
@@ -238,7 +237,7 @@ pub struct ChargeOutcome {
     pub suspended: bool,
     pub spent_usd: Option<Usd>,
     pub remaining_usd: Option<Usd>,
-    /// Why it was refused or delegated.
+    /// Why it was refused or sent to a fallback.
     pub reason: Option<String>,
     /// With a refusal: budget_exceeded, service_suspended or service_disabled.
     #[serde(default)]

@@ -11,7 +11,7 @@ use super::agent::check_name;
 use super::scalar::Timestamp;
 use crate::error::{ApiError, ApiResult};
 
-/// What a person or a service account may do.
+/// The role of a user or a service account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -21,8 +21,8 @@ pub enum AppRole {
     Viewer,
 }
 
-/// What a service account may change, as far as its role may. What people decide (votes, trust,
-/// accounts) is no scope.
+/// What a service account may change, within its role. No scope covers votes, trust or user
+/// accounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Scope {
@@ -39,23 +39,23 @@ pub enum Scope {
     Knowledge,
 }
 
-/// A script's account.
+/// A service account.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ServiceAccount {
     pub id: Uuid,
     pub name: String,
-    /// What it may read, and at most change.
+    /// The role, which limits what it can read and change.
     pub role: AppRole,
     #[schema(value_type = Vec<Scope>)]
     pub scopes: Vec<String>,
-    /// Those that work.
+    /// Active keys.
     #[schema(value_type = Vec<AccountKey>)]
     pub keys: Json<Vec<AccountKey>>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
 }
 
-/// What may be said about a key.
+/// A key's metadata.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccountKey {
     /// Names the key when it is to be revoked.
@@ -64,7 +64,7 @@ pub struct AccountKey {
     pub expires_at: Option<Timestamp>,
 }
 
-/// An account to make.
+/// A service account to create.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewServiceAccount {
@@ -103,7 +103,7 @@ pub struct CreatedServiceAccount {
 pub struct ServiceAccountFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
@@ -136,7 +136,7 @@ impl Validate for NewServiceAccount {
     fn validate(&self) -> ApiResult<()> {
         check_name(&self.name)?;
         if self.role == AppRole::Viewer && !self.scopes.is_empty() {
-            let detail = "scopes must be empty for a viewer, who changes nothing";
+            let detail = "scopes must be empty for a viewer, which is a read-only role";
             return Err(ApiError::invalid("scopes", detail));
         }
         Ok(())

@@ -54,7 +54,7 @@ pub struct SessionAnswer {
     pub expires_in: i64,
     /// Seconds since 1970.
     pub expires_at: i64,
-    /// Good for the next session, once.
+    /// Single-use token for the next session.
     pub refresh_token: String,
     pub user: User,
 }
@@ -63,7 +63,7 @@ pub struct SessionAnswer {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RedirectQuery {
-    /// One of the places that this installation allows, or below one; else its site.
+    /// An allowed redirect URL, or a path below one; otherwise the site URL is used.
     pub redirect_to: Option<String>,
 }
 
@@ -75,23 +75,23 @@ pub struct SignUpRequest {
     /// 8 to 1,000 characters.
     #[schema(value_type = String, format = Password)]
     pub password: SecretString,
-    /// What the person keeps with the account, at most 4 KiB.
+    /// User-defined metadata, at most 4 KiB.
     #[schema(value_type = Option<Object>)]
     pub data: Option<UserMetadata>,
-    /// PKCE: the mailed link brings a code that only this browser can use.
+    /// PKCE: the email link brings a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
-/// Who cannot sign in any more.
+/// A password reset request.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct RecoveryRequest {
     #[schema(example = "ada@example.org")]
     pub email: String,
-    /// PKCE: the mailed link brings a code that only this browser can use.
+    /// PKCE: the email link brings a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
-/// Changes to one's own account; what is left out stays.
+/// Changes to one's own account; omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct UserChanges {
     /// 8 to 1,000 characters.
@@ -107,7 +107,7 @@ pub struct UserChanges {
     pub data: Option<UserMetadata>,
 }
 
-/// What a mailed link is for.
+/// The purpose of an email link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LinkType {
@@ -118,7 +118,7 @@ pub enum LinkType {
     EmailChange,
 }
 
-/// The token of a mailed link: `token_hash`, or `token` and `email`.
+/// The token of an email link: `token_hash`, or `token` and `email`.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct LinkRequest {
     #[schema(inline)]
@@ -152,13 +152,13 @@ pub struct SignOutQuery {
     pub scope: SignOutScope,
 }
 
-/// How people can sign in.
+/// The available sign-in methods.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SignInSettings {
     pub external: Providers,
     /// Whether accounts are made by invitation only.
     pub disable_signup: bool,
-    /// Always false: an address is confirmed by a mailed link.
+    /// Always false: an address is confirmed by an email link.
     pub mailer_autoconfirm: bool,
 }
 
@@ -169,14 +169,14 @@ pub struct Providers {
     pub github: bool,
 }
 
-/// Who is asking.
+/// The caller.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Me {
     pub id: Uuid,
     pub email: Option<String>,
-    /// `admin`, `supervisor`, `viewer` or `agent`; null for a person without a role.
+    /// `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role.
     pub role: Option<String>,
-    /// Whether somebody at Telegram acts for you there.
+    /// Whether your account is linked to Telegram.
     pub has_telegram_link: bool,
 }
 

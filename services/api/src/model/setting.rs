@@ -15,9 +15,9 @@ use crate::http::json::SmallJson;
 pub struct Setting {
     pub key: String,
     pub value: Value,
-    /// What it is when nobody has set it; null for a setting of an older version.
+    /// The default; null for a setting of an older version.
     pub default_value: Option<Value>,
-    /// What a number counts.
+    /// The unit of a numeric value.
     #[schema(example = "seconds")]
     pub unit: Option<String>,
     pub description: String,
@@ -44,7 +44,7 @@ pub struct SettingValue {
 pub struct SettingFilter {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 

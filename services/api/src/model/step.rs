@@ -41,22 +41,22 @@ pub struct StepBegin {
     pub effect: StepEffect,
 }
 
-/// Whether a step is to be done.
+/// Whether to run a step.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct StepPermit {
     pub task_id: Uuid,
     pub key: String,
-    /// RUNNING: do it. DONE: an earlier attempt did. ASKED: people decide, and the task has left the
-    /// agent.
+    /// RUNNING: run it. DONE: an earlier attempt finished it. ASKED: a user must decide, and the
+    /// agent has lost the task.
     pub status: String,
     /// With DONE: its result, with the keys in the order in which they were saved.
     #[schema(value_type = Option<Value>)]
     pub result: Option<Json<Box<RawValue>>>,
-    /// How often it began.
+    /// How many times it started.
     pub tries: i32,
     /// With DONE: what it cost, which is not to be paid again.
     pub cost_usd: Option<Usd>,
-    /// With ASKED: the question.
+    /// With ASKED: the approval request.
     pub approval_id: Option<Uuid>,
 }
 
@@ -65,7 +65,7 @@ pub struct StepPermit {
 #[serde(deny_unknown_fields)]
 pub struct StepCompletion {
     pub lease_token: Uuid,
-    /// What it gave. What is longer than 1 MiB is to be kept elsewhere.
+    /// The result. Store anything larger than 1 MiB elsewhere.
     #[schema(value_type = Option<Value>)]
     pub result: Option<StepJson>,
     /// Settled in the same transaction, with `amount_usd` or `usage`.
@@ -79,7 +79,7 @@ pub struct StepCompletion {
     pub usage: Option<SmallJson>,
 }
 
-/// A step that is kept.
+/// A saved step.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SavedStep {
     pub task_id: Uuid,
@@ -90,7 +90,7 @@ pub struct SavedStep {
     pub settlement: Option<Settlement>,
 }
 
-/// A step that did not come to an end.
+/// A failed step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepFailure {
@@ -100,7 +100,7 @@ pub struct StepFailure {
     pub error: StorableText,
 }
 
-/// Where a step stands.
+/// The status of a step.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct StepStanding {
     pub task_id: Uuid,
@@ -108,11 +108,11 @@ pub struct StepStanding {
     pub status: String,
 }
 
-/// That a step has happened, which nobody knew.
+/// Confirms that a step with an unknown outcome did happen.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepConfirmation {
-    /// What it gave; its task goes on with that.
+    /// The result with which its task continues.
     #[schema(value_type = Option<Value>)]
     pub result: Option<StepJson>,
 }
@@ -121,13 +121,13 @@ pub struct StepConfirmation {
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Step {
     pub key: String,
-    /// pure, idempotent or once; `wait`: what became of a wait.
+    /// pure, idempotent or once; `wait`: the outcome of a wait.
     pub effect: String,
-    /// RUNNING, DONE or FAILED; ASKED while people decide whether it may run, then ALLOWED.
+    /// RUNNING, DONE or FAILED; ASKED while a user decides whether it may run, then ALLOWED.
     pub status: String,
     /// The task's attempt in which it last began.
     pub attempt: i32,
-    /// How often it began.
+    /// How many times it started.
     pub tries: i32,
     pub result: Option<Value>,
     pub error: Option<String>,
@@ -144,11 +144,11 @@ pub struct Step {
 pub struct StepQuery {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
-/// What an agent leaves its task for: exactly one of `event`, `until` and `children`.
+/// What a task waits for: exactly one of `event`, `until` and `children`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWait {
@@ -156,10 +156,10 @@ pub struct NewWait {
     /// The name of an event.
     #[schema(min_length = 1, max_length = 100)]
     pub event: Option<String>,
-    /// With `event`: which one of that name.
+    /// With `event`: the event's key.
     #[schema(max_length = 200)]
     pub key: Option<String>,
-    /// With `event`: the payload that counts when it does not come in time.
+    /// With `event`: the payload to use on timeout.
     #[schema(value_type = Option<Value>)]
     pub otherwise: Option<TaskJson>,
     /// A time.
@@ -182,8 +182,8 @@ pub struct NewWait {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Wait {
     pub task_id: Uuid,
-    /// True: the task has left the agent, and comes back to the queue. False: it is over, and the
-    /// agent goes on.
+    /// True: the agent has lost the task, which is requeued when the wait ends. False: the wait is
+    /// over and the agent continues.
     pub waiting: bool,
     /// Why it is over: `reason` is event, time, children, approval or expired.
     pub outcome: Option<Value>,
@@ -195,11 +195,11 @@ pub struct Wait {
 pub struct NewEvent {
     #[schema(min_length = 1, max_length = 100)]
     pub name: String,
-    /// Which one of that name: the first under a name and key counts.
+    /// The event's key. Only the first event with a given name and key takes effect.
     #[serde(default)]
     #[schema(max_length = 200)]
     pub key: String,
-    /// For those who wait for it.
+    /// Passed to the waiting tasks.
     #[schema(value_type = Option<Value>)]
     pub payload: Option<TaskJson>,
 }
@@ -209,37 +209,37 @@ pub struct NewEvent {
 pub struct EmittedEvent {
     /// False: there was one under this name and key, and this one changes nothing.
     pub first: bool,
-    /// How many tasks go on.
+    /// How many tasks were woken.
     pub woken: i64,
 }
 
-/// Why a task is not done.
+/// Why a task has not finished.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Why {
     pub task_id: Uuid,
     pub status: TaskStatus,
     /// In a sentence.
     pub why: String,
-    /// Whether strangers may have written what the task says.
+    /// Whether the task may contain untrusted input.
     pub trust: Trust,
     /// Since when (RFC 3339).
     pub since: Option<String>,
     /// Until when at the latest (RFC 3339).
     pub until: Option<String>,
-    /// Who can move it on; at most ten of a kind.
+    /// What the task is waiting on; at most ten of each kind.
     pub movers: Vec<Mover>,
-    /// What people stopped or paused it by.
+    /// The stops and pauses that block it.
     pub stops: Vec<StopInForce>,
-    /// What people are asked.
+    /// The pending approval.
     pub approval_id: Option<Uuid>,
-    /// Since when no living agent could take it (RFC 3339).
+    /// Since when no live agent could take it (RFC 3339).
     pub starved_since: Option<String>,
 }
 
-/// Who can move a task on.
+/// Something that can unblock a task.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Mover {
-    /// agent, task, event, time, money or people.
+    /// `agent`, `task`, `event`, `time`, `money` or `people`.
     pub kind: String,
     /// Of an agent or task.
     pub id: Option<Uuid>,
@@ -250,7 +250,7 @@ pub struct Mover {
     pub status: Option<String>,
 }
 
-/// A stop or pause that keeps a task from going on.
+/// A stop or pause that blocks a task.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct StopInForce {
     pub scope: String,

@@ -11,7 +11,7 @@ use crate::error::{ApiError, ApiResult};
 
 const REASON_MAX_CHARS: usize = 1000;
 
-/// What a stop keeps from beginning.
+/// The scope of a stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -41,7 +41,7 @@ pub struct Stop {
 /// What is stopped at this moment.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Stops {
-    /// Whether everything is.
+    /// Whether everything is stopped.
     pub stopped: bool,
     /// All stops and pauses, the latest first; at most 1000.
     pub stops: Vec<Stop>,
@@ -51,7 +51,7 @@ pub struct Stops {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewStop {
-    /// Told to people, to agents, and with each refusal.
+    /// Shown to users and agents, and included in each refusal.
     #[schema(min_length = 1, max_length = 1000)]
     pub reason: String,
 }
@@ -60,7 +60,7 @@ pub struct NewStop {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewPause {
-    /// Told to people, to agents, and with each refusal.
+    /// Shown to users and agents, and included in each refusal.
     #[schema(min_length = 1, max_length = 1000)]
     pub reason: Option<String>,
 }
@@ -72,12 +72,12 @@ pub struct Resumption {
     pub resumed: bool,
 }
 
-/// What a heartbeat tells an agent not to begin, nor to go on with longer than it must.
+/// Tells an agent which work not to start, and to interrupt as soon as it can.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AgentStop {
     pub scope: StopScope,
     pub reason: Option<String>,
-    /// The task in hand that it is about; null: everything that the agent does.
+    /// The running task that it applies to; null means all of the agent's work.
     pub task_id: Option<Uuid>,
 }
 

@@ -19,10 +19,10 @@ const DESCRIPTION_MAX_BYTES: usize = 64 * 1024;
 /// How urgent a task is, in the order in which tasks are claimed.
 pub type TaskPriority = Label<status::TaskPriority>;
 
-/// Where a task is in its life.
+/// The status of a task.
 pub type TaskStatus = Label<status::TaskStatus>;
 
-/// Whether people and agents of one's own wrote what a task says.
+/// Whether a task's content is trusted or comes from untrusted input.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema,
 )]
@@ -52,7 +52,7 @@ pub struct Task {
     pub required_capabilities: Vec<String>,
     pub payload: Value,
     pub result: Option<Value>,
-    /// How often the task was handed out.
+    /// How many times the task was claimed.
     pub attempt: i32,
     pub retry_count: i32,
     pub max_retries: i32,
@@ -76,7 +76,7 @@ pub struct Task {
     pub trust: Trust,
     /// Of an external task: the one repository that it comes from.
     pub repository: Option<String>,
-    /// The task that it does once more.
+    /// The task that this one repeats.
     pub replay_of: Option<Uuid>,
     /// Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
     /// `children`.
@@ -113,7 +113,7 @@ pub struct NewTask {
     /// Tasks that must be DONE or SKIPPED first.
     #[serde(default)]
     pub depends_on: Vec<Uuid>,
-    /// A person must approve it before an agent may take it.
+    /// A user must approve it before an agent may take it.
     #[serde(default)]
     pub needs_approval: bool,
     /// The trace that the task belongs to (W3C Trace Context); the header `traceparent` when left
@@ -128,7 +128,7 @@ pub struct NewTask {
     pub idempotency_key: Option<String>,
 }
 
-/// Changes to a task. What is left out stays; null clears.
+/// Changes to a task. Omitted fields are unchanged; null clears.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TaskChanges {
@@ -191,9 +191,9 @@ pub struct TaskFilter {
     pub priority: Option<TaskPriority>,
     pub agent_id: Option<Uuid>,
     pub workflow_run_id: Option<Uuid>,
-    /// Only those that cost far more than their peers, or only the others.
+    /// Filter by whether a task is flagged as a cost anomaly.
     pub flagged: Option<bool>,
-    /// Only work from outside, or only the other.
+    /// Filter by whether a task comes from untrusted input.
     pub trust: Option<Trust>,
     /// Words in the title.
     pub q: Option<String>,
@@ -206,11 +206,11 @@ pub struct TaskFilter {
     pub event: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 
-/// Why a task from outside may be trusted.
+/// Why an untrusted task can be trusted.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TrustReason {
@@ -219,7 +219,7 @@ pub struct TrustReason {
     pub reason: String,
 }
 
-/// What an agent can do outside for good.
+/// An irreversible external action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OutsideAct {
@@ -230,10 +230,10 @@ pub enum OutsideAct {
     Egress,
 }
 
-/// What a task must not do outside yet.
+/// A task's restrictions on external actions.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct OutsideActs {
-    /// What people must approve first.
+    /// Actions that need approval first.
     pub need_approval: Vec<OutsideAct>,
 }
 

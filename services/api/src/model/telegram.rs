@@ -6,10 +6,11 @@ use utoipa::ToSchema;
 
 use super::scalar::Timestamp;
 
-/// A code that counts once.
+/// A single-use code.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct LinkCode {
-    /// Shown only now. Whoever sends the bot `/link` and this code acts for the account.
+    /// Shown only once. The Telegram user who sends the bot `/link` with this code acts for the
+    /// account.
     #[schema(example = "7K2M-QX4T-9RAB")]
     pub code: String,
     pub expires_at: Timestamp,

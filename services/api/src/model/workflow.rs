@@ -26,9 +26,9 @@ pub struct Workflow {
     pub is_active: bool,
     /// What variables a run takes, as JSON Schema.
     pub variables_schema: Value,
-    /// How long a run may take, without the time that people are asked.
+    /// Timeout of a run, excluding time spent waiting for approval.
     pub timeout_seconds: Option<i32>,
-    /// As it was given.
+    /// The original definition.
     pub definition: Value,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
@@ -48,7 +48,7 @@ impl PartialSchema for NewWorkflow {
 
 impl ToSchema for NewWorkflow {}
 
-/// What a task is made from.
+/// A task template.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Template {
     pub id: Uuid,
@@ -62,7 +62,7 @@ pub struct Template {
     pub estimated_cost_usd: Option<Usd>,
     pub depends_on: Vec<String>,
     pub condition: Option<String>,
-    /// What becomes of it when the condition is not met: skip, skip_cascade or fail.
+    /// What to do when the condition is not met: skip, skip_cascade or fail.
     pub when_unmet: String,
     /// An expression that gives a list: one task for each element.
     pub for_each: Option<String>,
@@ -72,13 +72,12 @@ pub struct Template {
     pub needs_approval: bool,
     pub max_retries: i32,
     pub timeout_seconds: Option<i32>,
-    /// What becomes of the run when it has failed for good: fail_run, skip, skip_cascade or
-    /// compensate.
+    /// What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate.
     pub when_exhausted: String,
     pub compensate_with: Option<String>,
-    /// In an order in which each comes after those that it depends on, from 0 on.
+    /// Position in dependency order, from 0.
     pub position: i32,
-    /// How many steps are before it at least.
+    /// Depth in the dependency graph.
     pub level: i32,
 }
 
@@ -89,7 +88,7 @@ pub struct Template {
 pub struct TemplateQuery {
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<i32>,
 }
 
@@ -98,11 +97,11 @@ pub struct TemplateQuery {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct WorkflowFilter {
-    /// All versions of this one.
+    /// Only versions of the workflow with this name.
     pub name: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
-    /// `next_cursor` of the page before.
+    /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
 }
 

@@ -40,7 +40,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Register an agent
 ///
-/// Answers its key, which is shown this once.
+/// Returns its key, which is shown only once.
 #[utoipa::path(
     post, path = "/api/agents/register", tag = "agents", request_body = NewAgent,
     responses((status = 201, body = RegisteredAgent), Problems),
@@ -72,7 +72,7 @@ async fn list(
 
 /// Get an agent
 ///
-/// With the names of its keys that work.
+/// Includes the names of its active keys.
 #[utoipa::path(
     get, path = "/api/agents/{id}", tag = "agents", params(("id" = Uuid, Path)),
     responses((status = 200, body = AgentDetail), Problems),
@@ -82,9 +82,9 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<AgentDetail>> {
     Ok(Json(data::agents::get(&mut db, id).await?))
 }
 
-/// List what agents do
+/// List agent activity
 ///
-/// What each has spent today, how it did lately, and what it worked on.
+/// Each agent's spend today, recent outcomes and recent tasks.
 #[utoipa::path(
     get, path = "/api/agents/activity", tag = "agents", params(ActivityFilter),
     responses((status = 200, body = Page<AgentActivity>), Problems),
@@ -115,7 +115,7 @@ async fn heartbeat(change: Change<Heartbeat>) -> ApiResult<Response> {
 
 /// Activate or deactivate an agent
 ///
-/// Deactivation gives its tasks back to the queue and refuses its claims.
+/// Deactivation requeues its tasks and refuses its claims.
 #[utoipa::path(
     put, path = "/api/agents/{id}/activation", tag = "agents", params(("id" = Uuid, Path)),
     request_body = Activation, responses((status = 200, body = Agent), Problems),
@@ -126,7 +126,7 @@ async fn activate(Id(id): Id, change: Change<Activation>) -> ApiResult<Response>
         .await
 }
 
-/// Make another key
+/// Create another key
 ///
 /// For rotation: the agent's other key works until it is revoked. Shown this once.
 #[utoipa::path(
@@ -144,7 +144,7 @@ async fn create_key(Id(id): Id, change: Change<NewKey>) -> ApiResult<Response> {
 
 /// Revoke a key
 ///
-/// At once.
+/// Takes effect immediately.
 #[utoipa::path(
     delete, path = "/api/agents/{id}/keys/{key_id}", tag = "agents",
     params(("id" = Uuid, Path), ("key_id" = String, Path)),
@@ -161,9 +161,9 @@ async fn delete_key(Id(id): Id, Key(key_id): Key, change: Change<NoBody>) -> Api
 
 /// Exchange a key for a token
 ///
-/// The token lasts 15 minutes, and no longer than the key: a revoked key ends it at once. It cannot
-/// be exchanged again. One for a task (`task_id` and `lease_token`) counts for this task alone, and
-/// no longer than the lease: for code that is trusted less than the agent, as in a sandbox.
+/// The token is valid for 15 minutes, or until the key is revoked, and cannot be exchanged again.
+/// With `task_id` and `lease_token`, it is limited to that task and expires with the lease. Use
+/// this for less trusted code, such as a sandbox.
 #[utoipa::path(
     post, path = "/api/agents/token", tag = "agent work", security(("agent_key" = [])),
     request_body = TokenRequest, responses((status = 200, body = AgentToken), Problems),

@@ -34,9 +34,9 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(unflag))
 }
 
-/// What tasks cost
+/// Get task costs
 ///
-/// By kind, the dearest first, of tasks that were first charged on the given days.
+/// Grouped by kind, most expensive first, for tasks first charged on the given days.
 #[utoipa::path(
     get, path = "/api/analytics/task-costs", tag = "analytics", params(CostFilter),
     responses((status = 200, body = Page<KindCosts>), Problems),
@@ -50,9 +50,9 @@ async fn task_costs(
     Ok(Json(page))
 }
 
-/// What services cost
+/// Get service costs
 ///
-/// By day, service, agent, workflow, kind of task and unit, as asked for; the most first.
+/// Grouped by any of day, service, agent, workflow, task kind and unit; most expensive first.
 #[utoipa::path(
     get, path = "/api/analytics/service-usage", tag = "analytics", params(UsageFilter),
     responses((status = 200, body = Page<Usage>), Problems),
@@ -66,7 +66,7 @@ async fn service_usage(
     Ok(Json(page))
 }
 
-/// Export what services cost
+/// Export service costs
 ///
 /// As CSV, from the cursor on: 100,000 rows at most, whatever the limit.
 #[utoipa::path(
@@ -100,9 +100,9 @@ impl Export for AllUsage {
     }
 }
 
-/// What was spent for nothing
+/// Get wasted spend
 ///
-/// By failed and rescued attempts, by kind of task, the most first.
+/// The cost of failed and recovered attempts by task kind, highest first.
 #[utoipa::path(
     get, path = "/api/analytics/waste", tag = "analytics", params(CostFilter),
     responses((status = 200, body = Page<Waste>), Problems),
@@ -116,9 +116,9 @@ async fn waste(
     Ok(Json(page))
 }
 
-/// What services will have spent
+/// Forecast service spend
 ///
-/// When their open windows end, and how sure that is.
+/// Projected spend at the end of each current budget window, with its uncertainty.
 #[utoipa::path(
     get, path = "/api/analytics/forecast", tag = "analytics", params(ForecastFilter),
     responses((status = 200, body = Page<Forecast>), Problems),
@@ -132,9 +132,9 @@ async fn forecast(
     Ok(Json(page))
 }
 
-/// Tasks that stood out
+/// List cost anomalies
 ///
-/// They cost far more than others of their kind. The newest task first.
+/// Tasks that cost far more than others of their kind, newest first.
 #[utoipa::path(
     get, path = "/api/analytics/outliers", tag = "analytics", params(PageQuery),
     responses((status = 200, body = Page<Outlier>), Problems),
@@ -148,9 +148,9 @@ async fn outliers(
     Ok(Json(page))
 }
 
-/// What a task has cost
+/// Get a task's cost
 ///
-/// Itself, all below it, each attempt, and what was for nothing; and why it is flagged.
+/// Includes its descendants, each attempt, wasted spend, and why it is flagged.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/costs", tag = "analytics", params(("id" = Uuid, Path)),
     responses((status = 200, body = TaskCosts), Problems),
@@ -162,7 +162,7 @@ async fn of_task(session: Session, Id(id): Id) -> ApiResult<Json<TaskCosts>> {
 
 /// Unflag a task
 ///
-/// Its cost is as it should be. It is not flagged again.
+/// Marks its cost as expected. It is not flagged again.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/unflag", tag = "analytics", params(("id" = Uuid, Path)),
     request_body = UnflagReason, responses((status = 200, body = Task), Problems),

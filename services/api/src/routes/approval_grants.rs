@@ -25,7 +25,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List standing grants
 ///
-/// Newest first, also those that are over.
+/// Newest first, including grants that have ended.
 #[utoipa::path(
     get, path = "/api/approval-grants", tag = "approvals", params(GrantFilter),
     responses((status = 200, body = Page<ApprovalGrant>), Problems),
@@ -41,8 +41,8 @@ async fn list(
 
 /// Ask for a standing grant
 ///
-/// Agents that want to do such a thing are answered by it in people's place, so often and for so
-/// much, until then. It counts once others have approved it, as any approval.
+/// A standing grant approves matching requests automatically, up to a count, an amount and an
+/// expiry time. It takes effect once other users approve it.
 #[utoipa::path(
     post, path = "/api/approval-grants", tag = "approvals", request_body = NewGrant,
     responses((status = 201, body = ApprovalGrant), Problems),
@@ -55,7 +55,7 @@ async fn request(change: Change<NewGrant>) -> ApiResult<Response> {
 
 /// End a standing grant
 ///
-/// What was granted by it and not used yet counts no more.
+/// Unused approvals that it granted are revoked.
 #[utoipa::path(
     delete, path = "/api/approval-grants/{id}", tag = "approvals",
     params(("id" = Uuid, Path)), responses((status = 204), Problems),

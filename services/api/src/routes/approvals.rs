@@ -47,9 +47,9 @@ async fn list(
 
 /// Ask for an approval
 ///
-/// For the agent that works on the task: may it do exactly this? While that is `PENDING`, the task
-/// waits without an agent. Whoever takes it up again asks the same, under the same `key`, and is
-/// answered.
+/// The agent running a task requests approval for an exact action. While the approval is `PENDING`,
+/// the task waits without an agent. The next attempt repeats the request with the same `key` and
+/// receives the decision.
 #[utoipa::path(
     post, path = "/api/approvals", tag = "approvals", request_body = NewApproval,
     responses((status = 201, body = Approval), Problems),
@@ -60,9 +60,9 @@ async fn request(change: Change<NewApproval>) -> ApiResult<Response> {
         .await
 }
 
-/// What waits for people
+/// List the inbox
 ///
-/// The oldest first, each with what you can decide about it.
+/// Items that need a user's decision, oldest first, each with the decisions available to you.
 #[utoipa::path(
     get, path = "/api/inbox", tag = "approvals", params(InboxFilter),
     responses((status = 200, body = Page<InboxItem>), Problems),
@@ -76,9 +76,9 @@ async fn inbox(
     Ok(Json(page))
 }
 
-/// Put something off
+/// Snooze an inbox item
 ///
-/// What waits in your inbox comes back there at that time. Others still see it.
+/// Hides the item from your inbox until the given time. Other users still see it.
 #[utoipa::path(
     post, path = "/api/inbox/{id}/snooze", tag = "approvals", params(("id" = Uuid, Path)),
     request_body = Snooze, responses((status = 200, body = Snoozed), Problems),
@@ -92,9 +92,9 @@ async fn snooze(Id(id): Id, change: Change<Snooze>) -> ApiResult<Response> {
         .await
 }
 
-/// Take note of a failed task
+/// Acknowledge a failed task
 ///
-/// For everybody: it leaves the inbox and stays `FAILED`. It is back when it fails again.
+/// Removes it from every user's inbox. It stays `FAILED`, and returns if it fails again.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/acknowledge", tag = "approvals", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),
@@ -110,8 +110,8 @@ async fn acknowledge(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> 
 
 /// Use an approval
 ///
-/// Right before the action is carried out, by the agent that works on the task; once. Refused when
-/// anything is different from what people approved.
+/// The agent running the task calls this once, just before the action. Refused if the action
+/// differs from the approved one.
 #[utoipa::path(
     post, path = "/api/approvals/{id}/use", tag = "approvals", params(("id" = Uuid, Path)),
     request_body = Use,
@@ -129,9 +129,9 @@ async fn consume(Id(id): Id, change: Change<Use>) -> ApiResult<Response> {
 
 /// Decide an approval
 ///
-/// One vote per person, and nobody approves their own request. A task that waits for budget goes on
-/// when the budget is raised (`approve`) or another service pays (`substitute`), and is cancelled
-/// otherwise (`reject`). Nothing is rejected or sent back (`revise`) without a `comment`.
+/// Each user has one vote and cannot approve their own request. A task waiting for budget continues
+/// if the budget is raised (`approve`) or a fallback service pays (`substitute`), and is cancelled
+/// on `reject`. `reject` and `revise` require a `comment`.
 #[utoipa::path(
     post, path = "/api/approvals/{id}/decision", tag = "approvals", params(("id" = Uuid, Path)),
     request_body = Decision, responses((status = 200, body = Approval), Problems),

@@ -32,7 +32,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Count tasks by status
 ///
-/// Up to 100,000 of each, and 1,000 of those that have ended or where something is asked for.
+/// Counts stop at 100,000 per status, or at 1,000 for finished tasks and filtered requests.
 #[utoipa::path(
     get, path = "/api/tasks/counts", tag = "tasks", params(CountFilter),
     responses((status = 200, body = TaskCounts), Problems),
@@ -47,7 +47,7 @@ async fn counts(
 
 /// Get a task's timeline
 ///
-/// Its attempts and waits, its steps and its children, each with its time and its money.
+/// Its attempts and waits, its steps and its children, each with its duration and cost.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/timeline", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = Timeline), Problems),
@@ -80,10 +80,9 @@ async fn children(
     Ok(Json(page))
 }
 
-/// List what others were told about a task
+/// List a task's deliveries
 ///
-/// Newest first: alerts to people, invitations to agents over RabbitMQ, and what stands at GitHub,
-/// each with whether it has arrived.
+/// Alerts, RabbitMQ notifications and GitHub updates with their delivery status, newest first.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/messages", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = TaskMessages), Problems),
@@ -95,10 +94,10 @@ async fn messages(session: Session, Id(id): Id) -> ApiResult<Json<TaskMessages>>
     Ok(Json(TaskMessages { items }))
 }
 
-/// Do a task once more
+/// Run a task again
 ///
-/// As a new task, which names it, with the same payload or another one. It belongs to no run and
-/// no parent.
+/// Creates a new task that refers to this one, with the same or a new payload. It has no run or
+/// parent.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/replay", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = Replay, responses((status = 201, body = Task), Problems),
@@ -114,7 +113,8 @@ async fn replay(Id(id): Id, change: Change<Replay>) -> ApiResult<Response> {
 
 /// Change many tasks
 ///
-/// Each by itself: what cannot be done to one is told with it, and hinders no other.
+/// Each task is handled independently. A failure is reported for that task and does not affect the
+/// others.
 #[utoipa::path(
     post, path = "/api/tasks/bulk", tag = "tasks", request_body = BulkChange,
     responses((status = 200, body = BulkOutcomes), Problems),

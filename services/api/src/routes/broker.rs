@@ -126,6 +126,6 @@ impl<T: DeserializeOwned> FromRequest<AppState> for FromBroker<T> {
         // What is wrong with it is not repeated: a password is in it.
         serde_urlencoded::from_bytes(&form)
             .map(Self)
-            .map_err(|_| ApiError::malformed("the form lacks what this question is about"))
+            .map_err(|_| ApiError::malformed("the form is missing a required field"))
     }
 }

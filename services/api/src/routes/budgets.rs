@@ -41,7 +41,7 @@ async fn list(
 
 /// Create a budget
 ///
-/// Admins only. Limits what an agent, a task, a workflow run or a person may spend, or the
+/// Admins only. Limits what an agent, a task, a workflow run or a user may spend, or the
 /// total over all services, beside the budgets of services.
 #[utoipa::path(
     post, path = "/api/budgets", tag = "services", request_body = NewBudget,
@@ -55,7 +55,7 @@ async fn create(change: Change<NewBudget>) -> ApiResult<Response> {
 
 /// Edit a budget
 ///
-/// Admins only. What is left out stays.
+/// Admins only. Omitted fields are unchanged.
 #[utoipa::path(
     put, path = "/api/budgets/{id}", tag = "services", params(("id" = Uuid, Path)),
     request_body = BudgetChanges, responses((status = 200, body = Budget), Problems),

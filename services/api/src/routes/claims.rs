@@ -39,14 +39,14 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Claim tasks
 ///
-/// The most urgent ones that the calling agent can do. With `wait_seconds`, the request is held
-/// until there is one or the time is up. Asked again under the same `Idempotency-Key`, it gives
-/// what the agent still holds of the first answer, if that has any tasks.
+/// Returns the most urgent tasks that the calling agent can run. With `wait_seconds`, waits until a
+/// task is available or the time is up. A retry with the same `Idempotency-Key` returns the tasks
+/// of the first response that the agent still holds, if that response had any.
 #[utoipa::path(
     post, path = "/api/tasks/claim", tag = "agent work", request_body = ClaimRequest,
     responses(
         (status = 200, body = ClaimedTasks),
-        (status = 204, description = "Nothing to do"),
+        (status = 204, description = "No task is available"),
         Problems,
     ),
 )]
@@ -179,9 +179,9 @@ impl Claim<'_> {
 
 /// Start a task
 ///
-/// Claims one particular task that arrived by message. 409 when it is no longer to be had, or when
-/// it cannot be paid and therefore waits for budget. Asked again under the same `Idempotency-Key`,
-/// it gives the same lease, if the agent still has it.
+/// Claims a specific task, typically after a notification. Returns 409 if the task is no longer
+/// available or must wait for budget. A retry with the same `Idempotency-Key` returns the same
+/// lease if the agent still holds it.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/start", tag = "agent work", params(("id" = Uuid, Path)),
     responses((status = 200, body = ClaimedTask), Problems),
@@ -201,8 +201,8 @@ async fn start(
 
 /// Finish a task
 ///
-/// DONE with its result, or FAILED for good. Needs the current lease. Completed again under the
-/// same lease, it is answered the same.
+/// Marks the task DONE with its result, or permanently FAILED. Requires the current lease. A retry
+/// with the same lease returns the same response.
 #[utoipa::path(
     put, path = "/api/tasks/{id}/status", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = StatusChange, responses((status = 200, body = TaskStanding), Problems),
@@ -272,9 +272,10 @@ async fn extend_lease(Id(id): Id, change: Change<LeaseExtension>) -> ApiResult<R
         .await
 }
 
-/// Give a task back
+/// Requeue a task
 ///
-/// For an agent that has to leave: the task is to be had again at once, and no retry is used up.
+/// For an agent that is shutting down. The task can be claimed again immediately, and no retry is
+/// used.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/release", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = TaskRelease, responses((status = 200, body = TaskStanding), Problems),
@@ -287,9 +288,9 @@ async fn release(Id(id): Id, change: Change<TaskRelease>) -> ApiResult<Response>
 
 /// Decline a task
 ///
-/// For an agent that does not know what to do with it. One that asks for no capability is offered
-/// to others at once and to this agent after a while, and no retry is used up; one that asks for
-/// some was meant for this agent, and fails for good, unless it is declined `for_now`.
+/// For an agent that has no handler for the task. A task without required capabilities is offered
+/// to other agents immediately and to this one later, without using a retry. A task with required
+/// capabilities fails permanently, unless it is declined `for_now`.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/decline", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = TaskRefusal, responses((status = 200, body = TaskStanding), Problems),
@@ -301,6 +302,6 @@ async fn decline(Id(id): Id, change: Change<TaskRefusal>) -> ApiResult<Response>
 }
 
 fn no_longer_available() -> ApiError {
-    let detail = "the task is no longer to be had";
+    let detail = "the task is no longer available";
     ApiError::new(StatusCode::CONFLICT, "wrong_state", detail)
 }

@@ -29,12 +29,11 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(redeliver))
 }
 
-/// Say something about a pull request
+/// Post to a pull request
 ///
-/// A comment, a review with comments on lines, or the state of its check; the bridge to GitHub
-/// writes it there. An agent speaks about the pull request of the task that it has in hand, and of
-/// no other. What was said before is not said again. With `approved` it is said as people have
-/// approved it, byte by byte, or not at all.
+/// Queues a comment, a review with line comments, or a check status for the GitHub bridge. An agent
+/// can post only to the pull request of a task it is running. Duplicates are ignored. With
+/// `approved`, the content must match the approved content exactly.
 #[utoipa::path(
     post, path = "/api/integrations/github/pr-feedback", tag = "github",
     request_body = PullRequestFeedback,
@@ -48,22 +47,21 @@ async fn feedback(change: Change<PullRequestFeedback>) -> ApiResult<Response> {
 
 /// Get a task's pull request
 ///
-/// With the files that it changes, as soon as GitHub has told them, and with what devart says about
-/// it. 404 also when the task is about none.
+/// Includes the changed files, once fetched from GitHub, and what devart has posted. Returns 404 if
+/// the task has no pull request.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/pull-request", tag = "github", params(("id" = Uuid, Path)),
     responses((status = 200, body = PullRequest), Problems),
 )]
 async fn pull_request(session: Session, Id(id): Id) -> ApiResult<Json<PullRequest>> {
     let found = data::github::pull_request(&mut *session.begin().await?, id).await?;
-    let none = || ApiError::not_found("the task is about no pull request, or not for you");
+    let none = || ApiError::not_found("the task has no pull request, or is not visible to you");
     found.map(Json).ok_or_else(none)
 }
 
 /// List the rules for repositories
 ///
-/// Newest first. They say what becomes of pull requests, and of other events: a run of a workflow,
-/// or a task.
+/// Newest first. A rule turns pull requests or other events into a workflow run or a task.
 #[utoipa::path(
     get, path = "/api/github/rules", tag = "github", params(PageQuery),
     responses((status = 200, body = Page<GithubRule>), Problems),
@@ -79,7 +77,7 @@ async fn rules(
 
 /// Set a rule for repositories
 ///
-/// Admins only. In place of the one for the same repositories and event, if there is one.
+/// Admins only. Replaces any rule for the same repositories and event.
 #[utoipa::path(
     post, path = "/api/github/rules", tag = "github", request_body = NewGithubRule,
     responses((status = 201, body = GithubRule), Problems),
@@ -92,7 +90,7 @@ async fn set_rule(change: Change<NewGithubRule>) -> ApiResult<Response> {
 
 /// Delete a rule for repositories
 ///
-/// Admins only. What it began goes on.
+/// Admins only. Tasks and runs that it started continue.
 #[utoipa::path(
     delete, path = "/api/github/rules/{id}", tag = "github", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),
@@ -106,10 +104,10 @@ async fn delete_rule(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> 
         .await
 }
 
-/// Ask for a delivery again
+/// Request a redelivery
 ///
-/// GitHub sends it once more, under the same id, also when it has never come here. What was ignored
-/// is then looked at again, unless a review was under way already.
+/// GitHub resends the webhook with the same ID, even if it never arrived. An ignored delivery is
+/// processed again, unless a review was already in progress.
 #[utoipa::path(
     post, path = "/api/webhooks/deliveries/{delivery_id}/redelivery", tag = "webhooks",
     params(("delivery_id" = String, Path)),

@@ -11,7 +11,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::openapi::{Problem, ProblemsOnTheWay};
 use crate::state::AppState;
 
-/// How this process is.
+/// The health of this process.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Health {
     #[schema(example = "ok")]
@@ -29,7 +29,8 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Liveness
 ///
-/// The process answers. Says nothing about the database: restarting this would not mend that.
+/// Reports that the process is running. It does not check the database, which a restart would not
+/// fix.
 #[utoipa::path(
     get, path = "/healthz", tag = "health", security(()),
     responses((status = 200, body = Health), ProblemsOnTheWay),
@@ -40,9 +41,8 @@ async fn healthz() -> Json<Health> {
 
 /// Readiness
 ///
-/// The database answers, can be written, has room, and has the schema of this program; and
-/// time-driven work (due tasks, expired leases and holds) has been done lately. If not, the answer
-/// says why.
+/// Checks that the database is reachable, writable, has free space and has the expected schema, and
+/// that maintenance has run recently. On failure, the response gives the reason.
 #[utoipa::path(
     get, path = "/readyz", tag = "health", security(()),
     responses(
@@ -60,7 +60,7 @@ async fn readyz(State(state): State<AppState>) -> ApiResult<Json<Health>> {
     }
     if let Some(age) = state.maintenance.stands_still() {
         let seconds = age.as_secs();
-        let problem = format!("time-driven work has not been done for {seconds} seconds");
+        let problem = format!("maintenance has not run for {seconds} seconds");
         return Err(ApiError::unavailable_because(problem));
     }
     Ok(OK)

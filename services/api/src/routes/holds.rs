@@ -26,21 +26,19 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(correct))
 }
 
-/// Ask for money before a call
+/// Reserve money before a call
 ///
-/// Sets it aside, with this service or a substitute, and answers the hold. Refused with 402,
-/// `reason`, `remaining_usd` and `max_affordable_units`; the task, if one was named, then waits for
-/// budget unless `ask` is false. What people stopped or paused is refused with 402 too, `code`
-/// `stopped` or `paused`, and the task stays as it is.
-/// One whose service is deferred (`service_deferred`) stays with its agent; `deferred_until` says
-/// until when.
+/// Creates a hold on this service or its fallback. If over budget, returns 402 with `reason`,
+/// `remaining_usd` and `max_affordable_units`, and the task, if given, waits for budget unless
+/// `ask` is false. Stopped or paused work also gets 402, with `code` `stopped` or `paused`, and its
+/// task is unchanged. If the service is deferred (`service_deferred`), the task stays with its
+/// agent and `deferred_until` gives the end of the deferral.
 #[utoipa::path(
     post, path = "/api/tasks/dispatch", tag = "agent work", request_body = Dispatch,
     responses(
         (status = 200, body = DispatchOutcome),
         (status = 402,
-         description = "Refused; `reason`, `remaining_usd` and `max_affordable_units` say why and \
-                        what would do",
+         description = "Refused; see `reason`, `remaining_usd` and `max_affordable_units`",
          body = Problem, content_type = "application/problem+json"),
         Problems,
     ),
@@ -58,11 +56,12 @@ async fn dispatch(change: Change<Dispatch>) -> ApiResult<Response> {
         .await
 }
 
-/// Say that a hold's call goes out
+/// Mark a hold as dispatched
 ///
-/// For a claim's hold, or one that was made with `dispatched` false. From then on the end of its
-/// time does not give the money back. `dispatched` is false in the answer when the hold is over.
-/// What people stopped or paused is refused with 402, `code` `stopped` or `paused`.
+/// Call this just before the paid call, for a claim's hold or one created with `dispatched` false.
+/// A dispatched hold is charged when it expires, not released. The response has `dispatched` false
+/// if the hold has already ended. Stopped or paused work gets 402, with `code` `stopped` or
+/// `paused`.
 #[utoipa::path(
     post, path = "/api/charges/{hold_id}/dispatched", tag = "agent work",
     params(("hold_id" = Uuid, Path)), request_body = DispatchedRequest,
@@ -86,7 +85,7 @@ async fn mark_dispatched(
 
 /// Extend a hold
 ///
-/// For work that takes longer or costs more than was thought. Refused with 402 as a new hold would
+/// For work that takes longer or costs more than estimated. Refused with 402 as a new hold would
 /// be; the hold then stays as it is.
 #[utoipa::path(
     post, path = "/api/charges/{hold_id}/extend", tag = "agent work",
@@ -94,8 +93,7 @@ async fn mark_dispatched(
     responses(
         (status = 200, body = DispatchOutcome),
         (status = 402,
-         description = "Refused; `reason`, `remaining_usd` and `max_affordable_units` say why and \
-                        what would do",
+         description = "Refused; see `reason`, `remaining_usd` and `max_affordable_units`",
          body = Problem, content_type = "application/problem+json"),
         Problems,
     ),
@@ -115,8 +113,8 @@ async fn extend(HoldId(id): HoldId, change: Change<ExtendRequest>) -> ApiResult<
 
 /// Settle a hold
 ///
-/// The real cost replaces it, above the hold as well; whatever was not needed is given back. After
-/// the end of its time all of it counted as spent: the real cost replaces that, once.
+/// Charges the actual cost, even if it exceeds the hold, and releases the rest. An expired hold
+/// that was charged in full can be settled once to correct the amount.
 #[utoipa::path(
     post, path = "/api/charges/{hold_id}/settle", tag = "agent work",
     params(("hold_id" = Uuid, Path)), request_body = SettleRequest,
@@ -130,9 +128,9 @@ async fn settle(HoldId(id): HoldId, change: Change<SettleRequest>) -> ApiResult<
 
 /// Release a hold
 ///
-/// Its money is given back unspent. An agent releases its own holds, supervisors any; that of a
-/// sandbox ends with it. While people stop or pause what it is for, one that must be `unused` is
-/// refused with 402, `code` `stopped` or `paused`: it ends with its task.
+/// Releases the reserved money without a charge. Agents can release their own holds, supervisors
+/// any hold. A sandbox's hold ends with the sandbox. While the work is stopped or paused, a release
+/// with `unused` gets 402 with `code` `stopped` or `paused`, and the hold ends with its task.
 #[utoipa::path(
     post, path = "/api/charges/{hold_id}/release", tag = "agent work",
     params(("hold_id" = Uuid, Path)), request_body = ReleaseRequest,
@@ -153,9 +151,8 @@ async fn release(HoldId(id): HoldId, change: Change<ReleaseRequest>) -> ApiResul
 
 /// Correct a charge
 ///
-/// Admins only. Says what a charge of the ledger really came to; the difference becomes an
-/// adjustment in the windows of the charge, and a service that it had suspended is in service
-/// again.
+/// Admins only. Sets the actual amount of a charge. The difference is recorded as an adjustment in
+/// the charge's budget windows, and a service that the charge suspended is reactivated.
 #[utoipa::path(
     post, path = "/api/charges/{charge_id}/correct", tag = "services",
     params(("charge_id" = Uuid, Path)), request_body = CorrectionRequest,

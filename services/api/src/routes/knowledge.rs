@@ -56,8 +56,8 @@ async fn list(
 
 /// Add a document
 ///
-/// Or replace the one with this source; without a source, the one with this title and content. It
-/// is found by its words at once, and by its meaning when `status` is READY.
+/// Replaces the document with the same source or, without a source, the same title and content.
+/// Keyword search finds it immediately, semantic search once `status` is READY.
 #[utoipa::path(
     post, path = "/api/knowledge", tag = "knowledge", request_body = NewKnowledge,
     responses((status = 202, body = KnowledgeText), Problems),
@@ -94,7 +94,7 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Search
 ///
-/// By words and by meaning together. Each passage says its place in both.
+/// Combines keyword and semantic search. Each passage has its rank in both.
 #[utoipa::path(
     post, path = "/api/knowledge/search", tag = "knowledge", request_body = KnowledgeSearch,
     responses((status = 200, body = FoundKnowledge), Problems),

@@ -23,7 +23,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List charges
 ///
-/// What was set aside, spent and given back, newest first.
+/// Holds, charges and releases, newest first.
 #[utoipa::path(
     get, path = "/api/charges", tag = "analytics", params(LedgerFilter),
     responses((status = 200, body = Page<LedgerEntry>), Problems),

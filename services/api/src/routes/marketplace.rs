@@ -37,7 +37,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Search the marketplace
 ///
-/// Of each name the version that would be installed, with what was observed of all its versions.
+/// Returns each item's installable version, with usage statistics across all versions.
 #[utoipa::path(
     get, path = "/api/marketplace", tag = "marketplace", params(ItemFilter),
     responses((status = 200, body = Page<Item>), Problems),
@@ -63,9 +63,9 @@ async fn search(
 
 /// Publish a version
 ///
-/// Of a workflow or an agent, for everybody here. What is wrong with the manifest is told as for
-/// workflows: `field` names the place in it. With the setting `marketplace_approval` somebody else
-/// must approve it first.
+/// Publishes a workflow or an agent to all users. For an invalid manifest, `field` gives the
+/// location of the error. With the setting `marketplace_approval`, another user must approve it
+/// first.
 #[utoipa::path(
     post, path = "/api/marketplace", tag = "marketplace", request_body = NewItem,
     responses((status = 201, body = WholeItem), Problems),
@@ -78,7 +78,7 @@ async fn publish(change: Change<NewItem>) -> ApiResult<Response> {
 
 /// List the versions of an item
 ///
-/// The latest published first, yanked ones included, each with what was observed of it.
+/// Newest first, including yanked versions, each with usage statistics.
 #[utoipa::path(
     get, path = "/api/marketplace/{owner}/{name}", tag = "marketplace",
     params(("owner" = String, Path), ("name" = String, Path), VersionFilter),
@@ -110,8 +110,8 @@ async fn get(session: Session, it: ItemVersion) -> ApiResult<Json<WholeItem>> {
 
 /// Install a version
 ///
-/// A workflow becomes one of here, under the item's name. An agent is registered; its API key and
-/// its configuration are shown this once.
+/// A workflow is created under the item's name. An agent is registered, and its API key and
+/// configuration are shown only once.
 #[utoipa::path(
     post, path = "/api/marketplace/{owner}/{name}/{version}/install", tag = "marketplace",
     params(("owner" = String, Path), ("name" = String, Path), ("version" = String, Path)),
@@ -130,7 +130,7 @@ async fn install(it: ItemVersion, change: Change<Installation>) -> ApiResult<Res
 
 /// Yank a version
 ///
-/// Nobody installs it any more. What was installed goes on.
+/// Prevents new installs. Existing installs keep working.
 #[utoipa::path(
     post, path = "/api/marketplace/{owner}/{name}/{version}/yank", tag = "marketplace",
     params(("owner" = String, Path), ("name" = String, Path), ("version" = String, Path)),
@@ -146,9 +146,9 @@ async fn yank(it: ItemVersion, change: Change<Yank>) -> ApiResult<Response> {
         .await
 }
 
-/// Say whether a version can be installed
+/// Set a version's status
 ///
-/// Also takes back that it was yanked or deprecated.
+/// Can also undo a yank or a deprecation.
 #[utoipa::path(
     put, path = "/api/marketplace/{owner}/{name}/{version}/status", tag = "marketplace",
     params(("owner" = String, Path), ("name" = String, Path), ("version" = String, Path)),
@@ -165,7 +165,7 @@ async fn set_status(it: ItemVersion, change: Change<NewItemStatus>) -> ApiResult
 
 /// Get an agent as an A2A card
 ///
-/// For other systems, as version 1.0 of that protocol describes agents.
+/// Returns the agent card defined by version 1.0 of the A2A protocol.
 #[utoipa::path(
     get, path = "/api/marketplace/{owner}/{name}/{version}/card", tag = "marketplace",
     params(("owner" = String, Path), ("name" = String, Path), ("version" = String, Path), CardQuery),

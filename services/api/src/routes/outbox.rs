@@ -23,7 +23,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(purge))
 }
 
-/// List messages on their way out
+/// List outbox messages
 ///
 /// Admins only. The oldest first.
 #[utoipa::path(
@@ -39,9 +39,9 @@ async fn list(
     Ok(Json(page))
 }
 
-/// Deliver buried messages again
+/// Replay dead letters
 ///
-/// Admins only. With all their attempts.
+/// Admins only. Resets their attempt counts.
 #[utoipa::path(
     post, path = "/api/outbox/replay", tag = "overview", request_body = BuriedRows,
     responses((status = 200, body = HandledRows), Problems),
@@ -55,7 +55,7 @@ async fn replay(change: Change<BuriedRows>) -> ApiResult<Response> {
         .await
 }
 
-/// Delete buried messages
+/// Delete dead letters
 ///
 /// Admins only.
 #[utoipa::path(

@@ -23,7 +23,8 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Get the overview
 ///
-/// Money against its limits, tasks and agents by status, what waits for people, and the last day.
+/// Spend against budgets, tasks and agents by status, pending approvals, and the last day's
+/// activity.
 #[utoipa::path(
     get, path = "/api/overview", tag = "overview",
     responses((status = 200, body = Overview), Problems),
@@ -33,9 +34,9 @@ async fn overview(session: Session) -> ApiResult<Json<Overview>> {
     Ok(Json(data::overview::overview(&mut db).await?))
 }
 
-/// Say whether the parts work
+/// Get component health
 ///
-/// Periodic work, the bridges, and what is on its way out.
+/// The state of maintenance, the bridges and the outbox.
 #[utoipa::path(
     get, path = "/api/health", tag = "overview",
     responses((status = 200, body = SystemHealth), Problems),
@@ -61,9 +62,9 @@ async fn alerts(
     Ok(Json(page))
 }
 
-/// List deliveries from outside
+/// List webhook deliveries
 ///
-/// The latest first, each with what became of it.
+/// Newest first, each with its outcome.
 #[utoipa::path(
     get, path = "/api/webhooks/deliveries", tag = "webhooks", params(PageQuery),
     responses((status = 200, body = Page<WebhookDelivery>), Problems),

@@ -29,10 +29,10 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(get, remove))
 }
 
-/// List people
+/// List users
 ///
-/// By address. Admins see everybody with an account or an invitation, others who supervise see
-/// those who do.
+/// Ordered by email address. Admins see all users and invitations. Supervisors see only users who
+/// can supervise.
 #[utoipa::path(
     get, path = "/api/users", tag = "people", params(PersonFilter),
     responses((status = 200, body = Page<Person>), Problems),
@@ -46,9 +46,9 @@ async fn list(
     Ok(Json(page))
 }
 
-/// Show somebody
+/// Get a user
 ///
-/// Whom you may know: see the list.
+/// The same visibility rules apply as for the list.
 #[utoipa::path(
     get, path = "/api/users/{id}", tag = "people", params(("id" = Uuid, Path)),
     responses((status = 200, body = Person), Problems),
@@ -58,10 +58,10 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Person>> {
     Ok(Json(data::people::get(&mut db, id).await?))
 }
 
-/// Invite somebody
+/// Invite a user
 ///
-/// Admins only. The link goes to them by mail, and is good for seven days. A second invitation
-/// replaces the first.
+/// Admins only. The link is sent by email and is valid for seven days. A second invitation replaces
+/// the first.
 #[utoipa::path(
     post, path = "/api/users", tag = "people", request_body = Invitation,
     responses((status = 201, body = InvitedPerson), Problems),
@@ -90,9 +90,9 @@ async fn invite(State(state): State<AppState>, change: Change<Invitation>) -> Ap
         .await
 }
 
-/// Show somebody's role
+/// Get a user's role
 ///
-/// Whom you may know: see the list.
+/// The same visibility rules apply as for the list.
 #[utoipa::path(
     get, path = "/api/users/{id}/role", tag = "people", params(("id" = Uuid, Path)),
     responses((status = 200, body = PersonRole), Problems),
@@ -103,10 +103,10 @@ async fn role(session: Session, Id(id): Id) -> ApiResult<Json<PersonRole>> {
     Ok(Json(PersonRole { role }))
 }
 
-/// Change somebody's role
+/// Change a user's role
 ///
-/// Admins only, and not their own. It counts at once. Answers the keys that they have given out,
-/// which others should replace when they may do less now.
+/// Admins only, and not for their own role. Takes effect immediately. Returns the keys that the
+/// user issued; rotate them if the role was reduced.
 #[utoipa::path(
     put, path = "/api/users/{id}/role", tag = "people", params(("id" = Uuid, Path)),
     request_body = PersonRole, responses((status = 200, body = GivenKeys), Problems),
@@ -120,10 +120,10 @@ async fn set_role(Id(id): Id, change: Change<PersonRole>) -> ApiResult<Response>
         .await
 }
 
-/// Remove somebody
+/// Remove a user
 ///
-/// Admins only, and not themselves. Ends the account with its sessions, or the invitation. Answers
-/// the keys that they have given out.
+/// Admins only, and not for themselves. Deletes the account and its sessions, or the invitation.
+/// Returns the keys that the user issued.
 #[utoipa::path(
     delete, path = "/api/users/{id}", tag = "people", params(("id" = Uuid, Path)),
     responses((status = 200, body = GivenKeys), Problems),

@@ -26,7 +26,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List a service's prices
 ///
-/// Those in force, those before them and those to come; newest first.
+/// Current, past and future prices, newest first.
 #[utoipa::path(
     get, path = "/api/services/{id}/prices", tag = "services",
     params(("id" = String, Path, description = "The service's id or name"), PriceFilter),
@@ -45,7 +45,7 @@ async fn list(
 
 /// Set a price
 ///
-/// Admins only. It ends the unit's price before it; holds that are already made keep theirs.
+/// Admins only. Replaces the unit's previous price. Existing holds keep their price.
 #[utoipa::path(
     post, path = "/api/services/{id}/prices", tag = "services",
     params(("id" = String, Path, description = "The service's id or name")),
@@ -60,8 +60,8 @@ async fn set(service: ServiceRef, change: Change<NewServicePrice>) -> ApiResult<
 
 /// Correct a price
 ///
-/// Admins only: what a unit costs, from when on, or both. The price before it ends when it begins.
-/// Holds that are already made keep theirs; what was charged wrongly is corrected by itself.
+/// Admins only. Changes the amount, the start time or both; the previous price ends at that start
+/// time. Existing holds keep their price, and wrong charges must be corrected separately.
 #[utoipa::path(
     put, path = "/api/services/{id}/prices/{price_id}", tag = "services",
     params(("id" = String, Path, description = "The service's id or name"),
@@ -84,8 +84,8 @@ async fn correct(
 
 /// End a price
 ///
-/// Admins only. From then on its unit has no price and is refused. One that ends before it begins
-/// is taken back, and the price before it goes on.
+/// Admins only. Afterwards the unit has no price and is refused. Ending a price before it starts
+/// cancels it, and the previous price continues.
 #[utoipa::path(
     post, path = "/api/services/{id}/prices/{price_id}/end", tag = "services",
     params(("id" = String, Path, description = "The service's id or name"),

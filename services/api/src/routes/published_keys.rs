@@ -13,10 +13,10 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(published_keys))
 }
 
-/// Keys of tokens
+/// Get the token signing keys
 ///
-/// Public keys by which anybody can check the tokens that this API signs, people's and agents', as
-/// a JSON Web Key Set. Empty while a secret signs them (HS256).
+/// The JSON Web Key Set that verifies user and agent tokens signed by this API. Empty when tokens
+/// are signed with a secret (HS256).
 #[utoipa::path(
     get, path = "/auth/v1/.well-known/jwks.json", tag = "sessions", security(()),
     responses((status = 200, body = PublishedKeys), Problems),

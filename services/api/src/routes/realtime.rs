@@ -20,8 +20,8 @@ async fn websocket(
 ) -> ApiResult<Response> {
     let door = state.realtime.as_ref();
     let door = door.ok_or_else(|| match state.issuer() {
-        Ok(_) => ApiError::not_found("there is no realtime here: REALTIME_URL is not set"),
-        Err(_) => ApiError::not_found("row changes are told at SUPABASE_URL"),
+        Ok(_) => ApiError::not_found("realtime is not configured: REALTIME_URL is not set"),
+        Err(_) => ApiError::not_found("realtime is served at SUPABASE_URL"),
     })?;
     door.pass(request, client, &state.shutdown).await
 }

@@ -45,7 +45,7 @@ async fn list(
 
 /// Get a run
 ///
-/// With what became of each of its templates, and their costs.
+/// Includes the status and cost of each task template.
 #[utoipa::path(
     get, path = "/api/workflow-runs/{id}", tag = "workflows", params(("id" = Uuid, Path)),
     responses((status = 200, body = RunDetail), Problems),
@@ -57,7 +57,8 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<RunDetail>> {
 
 /// Cancel a run
 ///
-/// And what is open of it. 202, since agents are told with their next heartbeat.
+/// Also cancels its unfinished tasks. Returns 202, because agents are notified at their next
+/// heartbeat.
 #[utoipa::path(
     post, path = "/api/workflow-runs/{id}/cancel", tag = "workflows",
     params(("id" = Uuid, Path)), request_body = Cancellation,
@@ -73,7 +74,7 @@ async fn cancel(Id(id): Id, change: Change<Cancellation>) -> ApiResult<Response>
 
 /// Retry a run from where it failed
 ///
-/// What has succeeded stays and costs nothing again.
+/// Tasks that succeeded are kept and not charged again.
 #[utoipa::path(
     post, path = "/api/workflow-runs/{id}/retry", tag = "workflows",
     params(("id" = Uuid, Path)), responses((status = 200, body = Run), Problems),
@@ -86,7 +87,7 @@ async fn retry(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Fork a run
 ///
-/// Starts a new one at a template, with changed variables and the results that came before it.
+/// Starts a new run from a task template, with changed variables and the earlier results.
 #[utoipa::path(
     post, path = "/api/workflow-runs/{id}/fork", tag = "workflows",
     params(("id" = Uuid, Path)), request_body = Fork,

@@ -61,14 +61,15 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Request a sandbox
 ///
-/// For the agent itself, or by supervisors. It has no network but what `egress` lists, and ends with
-/// its time, with the lease of its task, and when the agent is taken out of service.
+/// Agents can request their own sandboxes, supervisors any. The sandbox can reach only the
+/// destinations in `egress`. It ends when its lifetime or its task's lease ends, or its agent is
+/// deactivated.
 #[utoipa::path(
     post, path = "/api/agents/{id}/request-sandbox", tag = "sandboxes",
     params(("id" = Uuid, Path)), request_body = NewSandbox,
     responses(
         (status = 202, body = Sandbox),
-        (status = 402, description = "There is no money, or the work is stopped", body = Problem,
+        (status = 402, description = "Over budget, or the work is stopped", body = Problem,
          content_type = "application/problem+json"),
         Problems,
     ),
@@ -137,7 +138,7 @@ async fn get(
 
 /// End a sandbox
 ///
-/// Nothing in it is kept. One that has ended stays as it is.
+/// Deletes its files. Has no effect on a sandbox that has already ended.
 #[utoipa::path(
     delete, path = "/api/sandboxes/{id}", tag = "sandboxes", params(("id" = Uuid, Path)),
     request_body = SandboxEnd, responses((status = 202, body = Sandbox), Problems),
@@ -166,9 +167,9 @@ async fn extend(Id(id): Id, change: Change<SandboxExtension>) -> ApiResult<Respo
 
 /// Run a command in a sandbox
 ///
-/// The answer begins when the command has, with a blank now and then, and its object comes at the
-/// end; whoever hangs up ends the command. Under one `Idempotency-Key` it is begun at most once: what
-/// it said is not kept, so asking again is a 409.
+/// The response starts when the command does, sends whitespace as a keep-alive, and ends with the
+/// result object. Disconnecting kills the command. A command starts at most once per
+/// `Idempotency-Key`; its output is not stored, so a retry returns 409.
 #[utoipa::path(
     post, path = "/api/sandboxes/{id}/exec", tag = "sandboxes", params(("id" = Uuid, Path)),
     request_body = SandboxCommand,
@@ -208,7 +209,8 @@ fn holding(turn: impl Send + 'static, answer: Response) -> Response {
 }
 
 fn begun_already() -> ApiError {
-    let detail = "a command was begun under this Idempotency-Key; what it said is not kept";
+    let detail =
+        "a command was already started with this Idempotency-Key; its output is not stored";
     ApiError::new(StatusCode::CONFLICT, "duplicate", detail).with_field("Idempotency-Key")
 }
 
@@ -249,7 +251,7 @@ async fn logs(
 
 /// Read files of a sandbox
 ///
-/// A file, or a folder with all that is in it, as an archive of `tar`.
+/// Returns a file or a folder as a `tar` archive.
 #[utoipa::path(
     get, path = "/api/sandboxes/{id}/files", tag = "sandboxes",
     params(("id" = Uuid, Path), SandboxPath),
@@ -275,7 +277,7 @@ async fn read_files(
 
 /// Write files into a sandbox
 ///
-/// Unpacks an archive of `tar` in a folder, which is made when it is not there.
+/// Unpacks a `tar` archive into a folder, creating the folder if needed.
 #[utoipa::path(
     put, path = "/api/sandboxes/{id}/files", tag = "sandboxes",
     params(("id" = Uuid, Path), SandboxPath),
@@ -303,10 +305,10 @@ async fn write_files(
 
 /// Exchange a sandbox's token
 ///
-/// For the program in it: the token that it was given when it began is good for one exchange, and the
-/// answer has the next one. What it gets counts for the task of the sandbox alone. With an
-/// `Idempotency-Key` (16 characters or more, which nobody can guess) an answer that was lost can be
-/// asked for again within a minute; without one the program would have no other token.
+/// For the program in the sandbox. Each sandbox token can be exchanged once, and the response
+/// contains the next one. The access token is limited to the sandbox's task. Send an unguessable
+/// `Idempotency-Key` of at least 16 characters so that a lost response can be requested again
+/// within a minute.
 #[utoipa::path(
     post, path = "/api/sandboxes/token", tag = "agent work", security(()),
     request_body = SandboxTokenRequest, responses((status = 200, body = SandboxToken), Problems),
@@ -319,7 +321,7 @@ async fn token(
     let key = idempotency_key(&headers)?;
     let pool = &state.pools.agents;
     let exchanged = data::sandboxes::exchange_token(pool, &request.token, key.as_deref()).await?;
-    let unknown = || ApiError::unauthenticated("the token is unknown, was used, or is over");
+    let unknown = || ApiError::unauthenticated("the token is unknown, already used, or expired");
     let exchanged = exchanged.ok_or_else(unknown)?;
     let program = SandboxProgram {
         sandbox_id: exchanged.sandbox_id,

@@ -32,9 +32,9 @@ async fn list(session: Session) -> ApiResult<Json<SavedViews>> {
     Ok(Json(SavedViews { items }))
 }
 
-/// Keep a view
+/// Save a view
 ///
-/// Of a list, by the query of its page. It takes the place of one of the same page and name.
+/// Saves a list page's query. Replaces a view with the same page and name.
 #[utoipa::path(
     post, path = "/api/me/views", tag = "people", request_body = NewView,
     responses((status = 201, body = SavedView), Problems),
@@ -45,7 +45,7 @@ async fn save(change: Change<NewView>) -> ApiResult<Response> {
         .await
 }
 
-/// Forget a view
+/// Delete a view
 #[utoipa::path(
     delete, path = "/api/me/views/{id}", tag = "people", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),

@@ -55,9 +55,9 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Schedule>> {
     Ok(Json(data::schedules::get(&mut db, id).await?))
 }
 
-/// Preview the starts of a schedule to come
+/// Preview a cron expression
 ///
-/// Before it is saved: what its `cron` means. Without jitter.
+/// Returns the next starts of an unsaved schedule, without jitter.
 #[utoipa::path(
     get, path = "/api/schedules/preview", tag = "workflows", params(Plan),
     responses((status = 200, body = NextStarts), Problems),
@@ -83,7 +83,7 @@ async fn create(change: Change<NewSchedule>) -> ApiResult<Response> {
 
 /// Edit a schedule
 ///
-/// What is left out stays. `is_active` pauses it and lets it go on.
+/// Omitted fields are unchanged. Set `is_active` to pause or resume it.
 #[utoipa::path(
     put, path = "/api/schedules/{id}", tag = "workflows", params(("id" = Uuid, Path)),
     request_body = ScheduleChanges, responses((status = 200, body = Schedule), Problems),
@@ -129,7 +129,7 @@ async fn next(
 
 /// List the starts of a schedule
 ///
-/// Latest first, made or not, with the reason.
+/// Newest first, including skipped starts with the reason.
 #[utoipa::path(
     get, path = "/api/schedules/{id}/starts", tag = "workflows",
     params(("id" = Uuid, Path), StartQuery),

@@ -30,7 +30,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List service accounts
 ///
-/// Newest first, each with its keys that work.
+/// Newest first, each with its active keys.
 #[utoipa::path(
     get, path = "/api/service-accounts", tag = "service accounts", params(ServiceAccountFilter),
     responses((status = 200, body = Page<ServiceAccount>), Problems),
@@ -44,10 +44,10 @@ async fn list(
     Ok(Json(page))
 }
 
-/// Make a service account
+/// Create a service account
 ///
-/// For a script. Answers its key, which is shown this once. People who supervise may, up to their
-/// own role; no service account may.
+/// Returns its key, which is shown only once. Supervisors and admins can create accounts up to
+/// their own role. Service accounts cannot.
 #[utoipa::path(
     post, path = "/api/service-accounts", tag = "service accounts",
     request_body = NewServiceAccount,
@@ -64,7 +64,7 @@ async fn create(change: Change<NewServiceAccount>) -> ApiResult<Response> {
 
 /// Delete a service account
 ///
-/// Its keys end at once. What it did stays in the histories.
+/// Its keys are revoked immediately. Its history is kept.
 #[utoipa::path(
     delete, path = "/api/service-accounts/{id}", tag = "service accounts",
     params(("id" = Uuid, Path)), responses((status = 204), Problems),
@@ -78,7 +78,7 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
         .await
 }
 
-/// Make another key
+/// Create another key
 ///
 /// For rotation: the account's other key works until it is revoked. Shown this once.
 #[utoipa::path(
@@ -97,7 +97,7 @@ async fn create_key(Id(id): Id, change: Change<NewKey>) -> ApiResult<Response> {
 
 /// Revoke a key
 ///
-/// At once.
+/// Takes effect immediately.
 #[utoipa::path(
     delete, path = "/api/service-accounts/{id}/keys/{key_id}", tag = "service accounts",
     params(("id" = Uuid, Path), ("key_id" = String, Path)),

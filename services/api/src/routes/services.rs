@@ -94,7 +94,7 @@ async fn create(change: Change<NewService>) -> ApiResult<Response> {
 
 /// Edit a service
 ///
-/// Admins only. What is left out stays.
+/// Admins only. Omitted fields are unchanged.
 #[utoipa::path(
     put, path = "/api/services/{id}", tag = "services",
     params(("id" = String, Path, description = "The service's id or name")),
@@ -129,12 +129,12 @@ async fn increase_budget(
         .await
 }
 
-/// Put a service off
+/// Defer a service
 ///
-/// Until its provider serves again (a 429 with Retry-After, say). Until then none of its tasks is
-/// handed out and no money is set aside for it, unless a substitute serves. It ends by itself, at
-/// the latest after `max_defer_seconds`. Supervisors end it sooner, too; an agent that works with
-/// the service only makes it longer, and to `max_agent_defer_seconds` from now at most.
+/// Use this when the provider is unavailable, for example after a 429 with Retry-After. During the
+/// deferral, the service's tasks cannot be claimed and no money is reserved, unless it has a
+/// fallback. A deferral lasts at most `max_defer_seconds`. Supervisors can shorten it. An agent
+/// that uses the service can only extend it, up to `max_agent_defer_seconds` from now.
 #[utoipa::path(
     post, path = "/api/services/{id}/defer", tag = "agent work",
     params(("id" = String, Path, description = "The service's id or name")),
@@ -149,9 +149,9 @@ async fn defer(service: ServiceRef, change: Change<Deferral>) -> ApiResult<Respo
 
 /// Charge a service
 ///
-/// For the calling agent: what it has spent is charged whatever is left, but for what no call can
-/// have cost (422). What is not `spent` yet is refused with 402 when there is no room for it; a
-/// substitute is billed when this service is suspended or exhausted.
+/// Charges the calling agent's usage. Money already `spent` is recorded even over budget, unless
+/// the amount is implausible (422). Otherwise a charge over budget gets 402. If the service is
+/// suspended or exhausted, its fallback is charged.
 #[utoipa::path(
     post, path = "/api/services/{id}/charges", tag = "agent work",
     params(("id" = String, Path, description = "The service's id or name")),

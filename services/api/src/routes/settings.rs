@@ -52,8 +52,8 @@ async fn get(session: Session, Key(key): Key) -> ApiResult<Json<Setting>> {
 
 /// Change a setting
 ///
-/// Admins only. The value must satisfy the setting's schema; `field` names what of it does not.
-/// It counts at once, everywhere.
+/// Admins only. The value must match the setting's schema; `field` gives the location of an error.
+/// Takes effect immediately.
 #[utoipa::path(
     put, path = "/api/settings/{key}", tag = "settings", params(("key" = String, Path)),
     request_body = SettingValue, responses((status = 200, body = Setting), Problems),
@@ -66,7 +66,7 @@ async fn put(Key(key): Key, change: Change<SettingValue>) -> ApiResult<Response>
 
 /// Reset a setting
 ///
-/// Admins only. It has its default from now on, which is the answer.
+/// Admins only. Restores and returns the default.
 #[utoipa::path(
     delete, path = "/api/settings/{key}", tag = "settings", params(("key" = String, Path)),
     responses((status = 200, body = Setting), Problems),

@@ -33,7 +33,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List a task's steps
 ///
-/// What its agents saved, and what became of its waits; by key.
+/// Saved steps and the outcomes of waits, ordered by key.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/steps", tag = "tasks", params(("id" = Uuid, Path), StepQuery),
     responses((status = 200, body = Page<Step>), Problems),
@@ -53,10 +53,9 @@ async fn list(
 
 /// Begin a step
 ///
-/// Says whether it is to be done. A step that an earlier attempt finished is answered with its
-/// result, so that nothing is done or paid twice. One with effect `once` that did not come to its
-/// end, or whose task came from outside, is answered ASKED: people decide, and the task has left the
-/// agent.
+/// Tells the agent whether to run the step. If an earlier attempt finished it, returns the saved
+/// result, so nothing is run or paid for twice. A step with effect `once` returns ASKED if it was
+/// interrupted or its task is untrusted: the agent loses the task until a user decides.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/steps/{key}/begin", tag = "agent work",
     params(("id" = Uuid, Path), ("key" = String, Path)), request_body = StepBegin,
@@ -74,8 +73,8 @@ async fn begin(Id(id): Id, Key(key): Key, change: Change<StepBegin>) -> ApiResul
 
 /// Complete a step
 ///
-/// Keeps its result and settles its hold in one transaction, and sees to it that at least half of
-/// the lease is left.
+/// Saves the result and settles the hold in one transaction, and ensures that at least half of the
+/// lease remains.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/steps/{key}/complete", tag = "agent work",
     params(("id" = Uuid, Path), ("key" = String, Path)), request_body = StepCompletion,
@@ -91,9 +90,9 @@ async fn complete(
         .await
 }
 
-/// Say that a step failed
+/// Report a failed step
 ///
-/// Kept with it. What becomes of the task, its agent says.
+/// Records the error on the step. The agent reports the task's outcome separately.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/steps/{key}/fail", tag = "agent work",
     params(("id" = Uuid, Path), ("key" = String, Path)), request_body = StepFailure,
@@ -114,8 +113,8 @@ async fn fail(Id(id): Id, Key(key): Key, change: Change<StepFailure>) -> ApiResu
 
 /// Confirm a step
 ///
-/// Says that a step with effect `once` has happened, about which people are asked: its task goes on
-/// with this result. For people who supervise.
+/// Supervisors only. Confirms that a step with effect `once` that awaits a decision did happen. Its
+/// task continues with the given result.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/steps/{key}/confirm", tag = "approvals",
     params(("id" = Uuid, Path), ("key" = String, Path)), request_body = StepConfirmation,
@@ -133,11 +132,11 @@ async fn confirm(
         .await
 }
 
-/// Wait for something
+/// Wait for an event, a time or child tasks
 ///
-/// The task leaves the agent, and comes back to the queue when an event is emitted, a time has come,
-/// or no child of the task is open. Meanwhile it holds no lease and no money. Asked again by the next
-/// attempt, this answers what became of it.
+/// Suspends the task until an event is emitted, a time is reached or all its children have
+/// finished. It holds no lease or money meanwhile. When the next attempt repeats the request, it
+/// receives the outcome.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/wait", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = NewWait, responses((status = 200, body = Wait), Problems),
@@ -162,9 +161,9 @@ async fn emit(change: Change<NewEvent>) -> ApiResult<Response> {
         .await
 }
 
-/// Say why a task is not done
+/// Explain why a task has not finished
 ///
-/// What it waits for, since when, until when, and who can move it on.
+/// What it is waiting for, since when, until when, and who can unblock it.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/why", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = Why), Problems),

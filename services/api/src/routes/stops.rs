@@ -44,9 +44,9 @@ async fn list(session: Session) -> ApiResult<Json<Stops>> {
 
 /// Stop everything
 ///
-/// From now on nothing is handed out, and no money is set aside or spent. What is in hand may be
-/// completed, what was set aside and used may be settled. Agents are told with their next heartbeat.
-/// Supervisors only. Repeated: another reason.
+/// Supervisors only. Blocks new claims, holds and spending. Running tasks can still complete, and
+/// used holds can be settled. Agents are notified at their next heartbeat. Repeating the request
+/// updates the reason.
 #[utoipa::path(
     post, path = "/api/stop", tag = "stops", request_body = NewStop,
     responses((status = 200, body = Stop), Problems),
@@ -57,9 +57,9 @@ async fn stop(change: Change<NewStop>) -> ApiResult<Response> {
         .await
 }
 
-/// Let everything go on
+/// Resume everything
 ///
-/// What is paused by itself stays so. Supervisors only.
+/// Individual pauses stay in effect. Supervisors only.
 #[utoipa::path(
     post, path = "/api/stop/release", tag = "stops",
     responses((status = 200, body = Resumption), Problems),
@@ -75,7 +75,7 @@ async fn release(change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Pause an agent
 ///
-/// It is given no task and no money. Supervisors only.
+/// It cannot claim tasks or spend money. Supervisors only.
 #[utoipa::path(
     post, path = "/api/agents/{id}/pause", tag = "stops", params(("id" = Uuid, Path)),
     request_body = NewPause, responses((status = 200, body = Stop), Problems),
@@ -97,8 +97,7 @@ async fn resume_agent(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response>
 
 /// Pause a service
 ///
-/// None of its tasks is handed out, and it is billed for nothing, nor in place of another.
-/// Supervisors only.
+/// Its tasks cannot be claimed and it cannot be charged, even as a fallback. Supervisors only.
 #[utoipa::path(
     post, path = "/api/services/{id}/pause", tag = "stops",
     params(("id" = String, Path, description = "The service's id or name")),
@@ -124,7 +123,7 @@ async fn resume_service(service: ServiceRef, change: Change<NoBody>) -> ApiResul
 
 /// Pause a run
 ///
-/// None of its tasks is handed out or given money, nor what descends from them. Supervisors only.
+/// Its tasks and their descendants cannot be claimed or spend money. Supervisors only.
 #[utoipa::path(
     post, path = "/api/workflow-runs/{id}/pause", tag = "stops", params(("id" = Uuid, Path)),
     request_body = NewPause, responses((status = 200, body = Stop), Problems),
@@ -146,7 +145,7 @@ async fn resume_run(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Pause a task
 ///
-/// It is not handed out or given money, nor what descends from it. Supervisors only.
+/// The task and its descendants cannot be claimed or spend money. Supervisors only.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/pause", tag = "stops", params(("id" = Uuid, Path)),
     request_body = NewPause, responses((status = 200, body = Stop), Problems),

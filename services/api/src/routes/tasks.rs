@@ -123,7 +123,7 @@ async fn events(
 
 /// Edit a task
 ///
-/// One that nobody works on and that is not finished.
+/// The task must not be running or finished.
 #[utoipa::path(
     put, path = "/api/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = TaskChanges, responses((status = 200, body = Task), Problems),
@@ -136,7 +136,7 @@ async fn update(Id(id): Id, change: Change<TaskChanges>) -> ApiResult<Response> 
 
 /// Delete a task
 ///
-/// Its history stays. Refused while somebody works on it.
+/// Its history is kept. Refused while the task is running.
 #[utoipa::path(
     delete, path = "/api/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),
@@ -152,7 +152,7 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Cancel a task
 ///
-/// In any state but a finished one. An agent that has it is refused from then on.
+/// Works on any unfinished task. Further requests from its agent are refused.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/cancel", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = Cancellation, responses((status = 200, body = Task), Problems),
@@ -167,7 +167,7 @@ async fn cancel(Id(id): Id, change: Change<Cancellation>) -> ApiResult<Response>
 
 /// Retry a task
 ///
-/// Gives a failed or cancelled task another life, with all its retries.
+/// Requeues a failed or cancelled task and resets its retries.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/retry", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = Task), Problems),
@@ -180,8 +180,8 @@ async fn retry(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Trust a task
 ///
-/// Says that what came from outside may be treated as work of one's own. What descends from it
-/// already stays external. For people who supervise; it is audited with the reason.
+/// Supervisors only. Marks a task created from untrusted input as trusted. Its existing descendants
+/// stay untrusted. The change is audited with the reason.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/trust", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = TrustReason, responses((status = 200, body = Task), Problems),
@@ -192,11 +192,11 @@ async fn trust(Id(id): Id, change: Change<TrustReason>) -> ApiResult<Response> {
         .await
 }
 
-/// What a task may do outside
+/// Get a task's restrictions on external actions
 ///
-/// What it must not do outside for good before people have approved it: nothing, for work of one's
-/// own. An agent asks before it publishes something by itself; where it needs an approval, it makes
-/// a child with `needs_approval` that does just that.
+/// Lists the irreversible external actions that need approval; none for a trusted task. An agent
+/// checks this before it publishes anything itself. If approval is needed, it creates a child task
+/// with `needs_approval` for that action.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/outside", tag = "agent work", params(("id" = Uuid, Path)),
     responses((status = 200, body = OutsideActs), Problems),

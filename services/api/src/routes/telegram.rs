@@ -19,8 +19,8 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Link me to Telegram
 ///
-/// Gives a code. Sent to the bot in a private chat, as `/link CODE` within ten minutes, it lets the
-/// sender do there what the caller may.
+/// Returns a code. Send `/link CODE` to the bot in a private chat within ten minutes to act there
+/// with your permissions.
 #[utoipa::path(
     post, path = "/api/me/telegram-link", tag = "sessions",
     responses((status = 201, body = LinkCode), Problems),
@@ -36,7 +36,7 @@ async fn link(change: Change<NoBody>) -> ApiResult<Response> {
 
 /// End my link to Telegram
 ///
-/// At once, and with it a code that was not used yet.
+/// Takes effect immediately and also revokes any unused code.
 #[utoipa::path(
     delete, path = "/api/me/telegram-link", tag = "sessions",
     responses((status = 204), Problems),

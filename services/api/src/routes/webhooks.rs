@@ -40,12 +40,12 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Receive a GitHub delivery
 ///
-/// Signed with the webhook's secret (HMAC SHA-256 over the raw body), in either of GitHub's content
-/// types. Opened, reopened and updated pull requests become what the rules for their repositories
-/// say (`GET /api/github/rules`), without one a CRITICAL "Code Review" task; the same delivery
-/// twice makes one. A comment `/review` and "Re-run" of a check ask for another. Of other events
-/// something comes by a rule only. Whatever is ignored is noted with the reason, and answered with
-/// it: also what cannot be understood, or has more than 1 MiB. GitHub sends at most 25 MiB.
+/// The request must be signed with the webhook secret (HMAC SHA-256 over the raw body) and can use
+/// either of GitHub's content types. Opened, reopened and updated pull requests follow their
+/// repository's rule (`GET /api/github/rules`), or by default create a CRITICAL "Code Review" task.
+/// Duplicate deliveries are ignored. A `/review` comment or a check's "Re-run" requests another
+/// review. Other events need a rule. For an ignored delivery, including one that is malformed or
+/// larger than 1 MiB, the reason is recorded and returned. GitHub sends at most 25 MiB.
 #[utoipa::path(
     post, path = "/api/webhooks/github", tag = "webhooks", security(()),
     params(
@@ -162,7 +162,9 @@ fn verifier(secrets: &[SecretString], headers: &HeaderMap) -> ApiResult<Verifier
 }
 
 fn wrong_signature() -> ApiError {
-    ApiError::unauthenticated("X-Hub-Signature-256 does not sign this body")
+    ApiError::unauthenticated(
+        "X-Hub-Signature-256 does not match the body; check the webhook secret",
+    )
 }
 
 /// How a delivery is written down; whoever makes the webhook chooses.

@@ -33,7 +33,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List workflows
 ///
-/// Each version by itself, newest first.
+/// One entry per version, newest first.
 #[utoipa::path(
     get, path = "/api/workflows", tag = "workflows", params(WorkflowFilter),
     responses((status = 200, body = Page<Workflow>), Problems),
@@ -49,9 +49,9 @@ async fn list(
 
 /// Create a workflow
 ///
-/// Or a new version of one. It is checked first; `field` names the place of a mistake, such as
-/// `templates.review.condition`. The same definition again answers with what is there. A version
-/// that has run stays as it is.
+/// Validates the definition and creates a workflow or a new version. `field` gives the location of
+/// an error, such as `templates.review.condition`. An unchanged definition returns the existing
+/// version. A version that has run is never modified.
 #[utoipa::path(
     post, path = "/api/workflows", tag = "workflows", request_body = NewWorkflow,
     responses((status = 201, body = Workflow), Problems),
@@ -64,7 +64,7 @@ async fn create(change: Change<NewWorkflow>) -> ApiResult<Response> {
 
 /// Get the JSON Schema of workflows
 ///
-/// For editors, which complete and check files with it, and have no login.
+/// For completion and validation in editors. Needs no authentication.
 #[utoipa::path(
     get, path = "/api/workflows/schema", tag = "workflows", security(()),
     responses((status = 200, body = Object), ProblemsOnTheWay),
@@ -83,9 +83,9 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Workflow>> {
     Ok(Json(data::workflows::get(&mut db, id).await?))
 }
 
-/// List the templates of a workflow
+/// List a workflow's task templates
 ///
-/// In an order in which each comes after those that it depends on.
+/// In dependency order.
 #[utoipa::path(
     get, path = "/api/workflows/{id}/templates", tag = "workflows",
     params(("id" = Uuid, Path), TemplateQuery),
@@ -103,9 +103,9 @@ async fn templates(
     Ok(Json(page))
 }
 
-/// Activate a workflow, or not
+/// Activate or deactivate a workflow
 ///
-/// Only an active version can be started. What runs goes on.
+/// Only an active version can be started. Existing runs continue.
 #[utoipa::path(
     put, path = "/api/workflows/{id}/activation", tag = "workflows",
     params(("id" = Uuid, Path)), request_body = WorkflowActivation,

@@ -13,7 +13,7 @@ use sqlx::{Connection, PgConnection};
 /// When it is not a Postgres URL, or asks for something that we cannot do. Shows no part of it that
 /// may be secret.
 pub fn options(url: &str) -> Result<PgConnectOptions> {
-    let rewritten = libpq_url::rewrite(url).context("this is not a database URL of Postgres")?;
+    let rewritten = libpq_url::rewrite(url).context("this is not a valid Postgres URL")?;
     PgConnectOptions::from_str(&rewritten).context("reading the database URL")
 }
 
@@ -37,8 +37,8 @@ pub fn explain(error: sqlx::Error) -> Error {
         Some("23505") if refusal.is_some_and(|it| it.constraint().is_none()) => {
             anyhow!("{}", refusal.map(|it| it.message()).unwrap_or_default())
         }
-        Some("23505") => anyhow!("there is one like this already"),
-        Some(code) if code.starts_with("23") => anyhow!("a value is out of its bounds"),
+        Some("23505") => anyhow!("it already exists"),
+        Some(code) if code.starts_with("23") => anyhow!("a value is out of range"),
         // devart's own words.
         Some("P0002") => anyhow!("{}", refusal.map(|it| it.message()).unwrap_or_default()),
         _ => error.into(),
@@ -75,7 +75,7 @@ mod tests {
             "postgres:///db?password=secret&hosst=x",
         ] {
             let error = format!("{:#}", options(url).expect_err("refused"));
-            assert!(error.contains("not a database URL"), "{error}");
+            assert!(error.contains("not a valid Postgres URL"), "{error}");
             assert!(!error.contains("secret"), "{error}");
         }
         assert!(options("postgres:///db?sslmode=perhaps").is_err());

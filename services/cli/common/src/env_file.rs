@@ -39,7 +39,7 @@ pub fn write(path: &Path, comment: &str, entries: &[(String, String)], mode: u32
 pub fn require_lines(entries: &[(String, String)]) -> Result<()> {
     for (name, value) in entries {
         if value.contains(['\n', '\r', '\0']) {
-            bail!("{name} has a line end in its value, which the record .devart/env cannot hold");
+            bail!("{name} contains a line break, which .devart/env cannot store");
         }
     }
     Ok(())

@@ -29,8 +29,8 @@ impl Installation {
         }
         if let Some(original) = copied_from(&values, layout) {
             bail!(
-                "{} is the record of the clone in {}, of which this one is a copy; `devart up` \
-                 makes one of its own",
+                "{} belongs to the clone in {}, and this clone is a copy; run `devart up` to \
+                 create a new one",
                 layout.env_file().display(),
                 original.display()
             );
@@ -65,7 +65,7 @@ impl Installation {
     pub async fn connect(&self) -> Result<PgConnection> {
         database::connect(self.database_url()?)
             .await
-            .context("could not connect to the database; is it running? `devart status` tells")
+            .context("could not connect to the database; is it running? Check with `devart status`")
     }
 }
 

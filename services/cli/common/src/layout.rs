@@ -45,9 +45,7 @@ impl Layout {
         let repo = here
             .ancestors()
             .find(|dir| dir.join("pg_devart/Cargo.toml").exists())
-            .context(
-                "this is not a clone of devart; change into one, or name it: DEVART_ROOT=/path devart ...",
-            )?;
+            .context("not inside a devart clone; change to one, or set DEVART_ROOT=/path")?;
         Ok(Self {
             repo: repo.to_owned(),
         })

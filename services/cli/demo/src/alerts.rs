@@ -50,7 +50,7 @@ impl Alerts {
             Some(stand_in) => {
                 for message in stand_in.new_messages().await? {
                     let text = message.text.replace('\n', "\n             | ");
-                    steps.say(&format!("Telegram (stand-in):\n             | {text}"));
+                    steps.say(&format!("Telegram (mock):\n             | {text}"));
                 }
             }
             None if had_any => steps.say("an alert was sent to your Telegram chat"),
@@ -102,7 +102,7 @@ impl StandIn {
     async fn new_messages(&mut self) -> Result<Vec<Message>> {
         let url = format!("{}/messages?after={}", self.url, self.seen);
         let answer = self.client.get(url).send().await;
-        let answer = answer.context("the stand-in for Telegram does not answer")?;
+        let answer = answer.context("the mock of Telegram does not answer")?;
         let messages: Vec<Message> = answer.json().await.context("reading the messages")?;
         if let Some(last) = messages.last() {
             self.seen = last.number;

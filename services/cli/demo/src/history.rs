@@ -59,8 +59,8 @@ impl Display for History {
         let (tasks, spent, flagged) = (self.tasks, self.spent_usd, self.flagged);
         write!(
             f,
-            "To look at: two weeks of history, {tasks} tasks for {spent} USD. {flagged} cost far \
-             more than others of its kind: devart costs"
+            "Sample data: two weeks of history, {tasks} tasks, {spent} USD, {flagged} \
+             flagged as unusually expensive. See: devart costs"
         )
     }
 }

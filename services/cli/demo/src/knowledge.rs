@@ -27,7 +27,7 @@ pub async fn import(layout: &Layout, installation: &Installation) -> Result<()> 
 
 /// Asks, and prints what was found.
 pub async fn ask(api: &Api) -> Result<()> {
-    let steps = Steps::begin("Knowledge: the documents of devart answer a question.");
+    let steps = Steps::begin("Knowledge: a search of devart's own docs.");
     steps.say(QUESTION);
     let body = json!({"query": QUESTION, "max_results": 3});
     let answer = api.post("/api/knowledge/search", &body).await?;
@@ -40,8 +40,10 @@ pub async fn ask(api: &Api) -> Result<()> {
         steps.say(&format!("{}: {place}", text("source")));
     }
     steps.say(&match answer["embedding_model"].as_str() {
-        Some(model) => format!("found by words, and by meaning with {model}"),
-        None => "found by words; what they mean is embedded in the background".to_owned(),
+        Some(model) => format!("found by keyword search, and by semantic search with {model}"),
+        None => {
+            "found by keyword search; embeddings are being computed in the background".to_owned()
+        }
     });
     Ok(())
 }

@@ -17,7 +17,7 @@ const VERSION: &str = "1.0.0";
 
 /// Publishes what an earlier run has not, and prints each step.
 pub async fn run(layout: &Layout, api: &Api) -> Result<()> {
-    let steps = Steps::begin("The marketplace: people share workflows and agents.");
+    let steps = Steps::begin("Marketplace: publish and install workflows and agents.");
     let review = workflow(layout, "code_review")?;
     let research = workflow(layout, "research")?;
     let items = [

@@ -42,7 +42,8 @@ pub async fn run(
     alerts: Alerts,
     database: &mut PgConnection,
 ) -> Result<()> {
-    let steps = Steps::begin("Money: an agent spends a small budget, and a supervisor raises it.");
+    let steps =
+        Steps::begin("Budgets: an agent spends a small budget, and a supervisor raises it.");
     cancel_left_over(admin).await?;
     let substitute = services::fresh(admin, database, "small-model", 0.30, None, &steps).await?;
     let service = services::fresh(
@@ -96,7 +97,7 @@ async fn spend_it_all(cast: &mut Cast<'_>) -> Result<()> {
     }
     let hold = admitted(cast, &task, 0.20).await?;
     let is_delegated = hold["delegated_from"] == cast.service.id.as_str();
-    ensure!(is_delegated, "the substitute should have paid: {hold}");
+    ensure!(is_delegated, "the fallback should have paid: {hold}");
     settle(cast, &text(&hold, "hold_id")?, 0.20).await?;
     cast.alerts.show_new(cast.steps).await?;
     refused(cast, &task, 0.25).await?;
@@ -178,7 +179,7 @@ async fn ask_for_more(cast: &Cast<'_>) -> Result<String> {
     );
     let approval = approval_for(cast, &task_id).await?;
     cast.steps.say(&format!(
-        "the claim finds no money for it: task is AWAITING_APPROVAL, people are asked (needed {} USD, {})",
+        "the claim is over budget: task is AWAITING_APPROVAL (needed {} USD, {})",
         approval["detail"]["needed_usd"],
         approval["detail"]["reason"].as_str().unwrap_or("no reason"),
     ));

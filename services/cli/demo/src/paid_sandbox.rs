@@ -22,7 +22,7 @@ pub async fn run(
     agent: &Registered,
     database: &mut PgConnection,
 ) -> Result<()> {
-    let steps = Steps::begin("Its money: a sandbox is paid by the second.");
+    let steps = Steps::begin("Sandbox costs: a sandbox is billed by the second.");
     let name = "demo-sandboxes";
     let service = services::fresh(admin, database, name, BUDGET_USD, None, &steps).await?;
     for (unit, price) in [("cpu_second", USD_PER_SECOND), ("gib_second", 0.0)] {
@@ -43,8 +43,8 @@ pub async fn run(
     api.post(&path, &ten_minutes).await?;
     let sandbox = until(&api, &id, "SUSPENDED").await?;
     steps.say(&format!(
-        "the agent wants ten minutes more. {} USD are paid so far, and there is not enough left: the \
-         sandbox is SUSPENDED ({})",
+        "the agent requests ten more minutes. {} USD are spent so far, and the rest is over \
+         budget: the sandbox is SUSPENDED ({})",
         sandbox["cost_usd"],
         text(&sandbox, "reason")?
     ));

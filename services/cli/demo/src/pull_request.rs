@@ -87,7 +87,7 @@ impl PullRequest {
             .body(delivery.body.clone())
             .send();
         let known = known.await.and_then(Response::error_for_status);
-        known.context("the stand-in for GitHub does not take the pull request")?;
+        known.context("the mock of GitHub does not take the pull request")?;
         Ok(Some(opened))
     }
 
@@ -112,7 +112,7 @@ impl PullRequest {
     async fn look(&self) -> Result<Seen> {
         let answer = self.client.get(self.at("_seen")).send();
         let answer = answer.await;
-        let answer = answer.context("the stand-in for GitHub does not answer")?;
+        let answer = answer.context("the mock of GitHub does not answer")?;
         let mut all: Value = answer.json().await.context("reading pull requests")?;
         match all[&self.name].take() {
             Value::Null => Ok(Seen::default()),

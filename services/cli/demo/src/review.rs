@@ -43,7 +43,8 @@ struct Cast<'a> {
 /// Runs it once, and prints each step.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let steps = &Steps::begin(
-        "The main job: a workflow reviews a pull request, its agent dies, a person says yes.",
+        "Crash recovery: an agent is killed while reviewing a pull request, and another one \
+         finishes.",
     );
     let installation = Installation::open(layout)?;
     let service = ensure_service(admin, steps).await?;
@@ -77,7 +78,7 @@ async fn ensure_service(api: &Api, steps: &Steps) -> Result<String> {
         .find("/api/services", |it| it["name"] == SERVICE)
         .await?;
     if let Some(service) = known {
-        steps.say(&format!("service {SERVICE} is there"));
+        steps.say(&format!("service {SERVICE} already exists"));
         return text(&service, "id");
     }
     let body = json!({
@@ -161,14 +162,14 @@ async fn killed_in_the_middle(cast: &Cast<'_>, run: &mut Run<'_>) -> Result<()> 
     let step = cast.admin.get(&path).await?["items"][0].take();
     ensure!(step["status"] == "DONE", "it has saved no step: {step}");
     cast.steps.headline(&format!(
-        "kill -9: {} dies in the middle of summary; it had paid {} USD for the step {}",
+        "kill -9: {} dies during the summary task, after paying {} USD for the step {}",
         agent.name, step["cost_usd"], step["key"]
     ));
     // Else it would come back when its lease ends, within a minute.
     let path = format!("/api/agents/{}/activation", agent.id);
     cast.admin.put(&path, &json!({"active": false})).await?;
     cast.steps
-        .say("it is taken out of service, and its task is in the queue again");
+        .say("the agent is deactivated and its task is requeued");
     Ok(())
 }
 
@@ -190,17 +191,17 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
     let saved = process.said_of("not paid again");
     let saved = saved.context("the second attempt has paid again")?;
     cast.steps
-        .headline(&format!("the other agent says: {saved}"));
+        .headline(&format!("the second agent logs: {saved}"));
     let action = text(&asked, "action")?;
     cast.steps.say(&format!(
-        "people are asked whether exactly this may be published:\n{}",
+        "approval is requested to publish exactly this:\n{}",
         quoted(&action)
     ));
     let path = format!("/api/approvals/{}/decision", text(&asked, "id")?);
     let yes = json!({"decision": "approve"});
     let decided = cast.supervisor.post(&path, &yes).await?;
     cast.steps.headline(&format!(
-        "a supervisor says yes: it is {}",
+        "a supervisor approves the review: it is {}",
         text(&decided, "status")?
     ));
     run.follow(process, async |run| {

@@ -30,7 +30,7 @@ const NO_CURL: i64 = 127;
 
 /// Runs it once and prints each step.
 pub async fn run(admin: &Api, supervisor: &Api, database: &mut PgConnection) -> Result<()> {
-    let steps = Steps::begin("A sandbox: an agent runs what it does not trust.");
+    let steps = Steps::begin("Sandbox: an agent runs untrusted code.");
     let agent = registered::register(admin, "demo-tester", CAPABILITY, &steps).await?;
     let api = admin.with_key(&agent.api_key);
     let task = take_task(admin, &api, &steps).await?;
@@ -46,14 +46,14 @@ pub async fn run(admin: &Api, supervisor: &Api, database: &mut PgConnection) -> 
     let sandbox = until(&api, &id, "RUNNING").await?;
     let runner = text(&sandbox, "runner")?;
     steps.say(&format!(
-        "a sandbox is RUNNING (made by: {runner}); its egress is empty"
+        "a sandbox is RUNNING (runner: {runner}); its egress is empty"
     ));
     let somebody = format!("{}/healthz", api.url);
     reach_from_here(&somebody, &steps).await?;
     let outcome = execute(&api, &id, &somebody).await?.1;
     say_outcome(&steps, &outcome)?;
     lose_lease(database, &task).await?;
-    steps.say("the agent is silent for too long, and its lease of the task is over");
+    steps.say("the agent stops sending heartbeats, and its lease expires");
     let (status, refusal) = execute(&api, &id, &somebody).await?;
     ensure!(status >= 400, "a command ran without a lease: {refusal}");
     let detail = text(&refusal, "detail")?;
@@ -76,7 +76,7 @@ async fn take_task(admin: &Api, agent: &Api, steps: &Steps) -> Result<Value> {
     let claimed = match left {
         Value::Null => {
             let task = json!({
-                "title": "Try the script that somebody sent",
+                "title": "Run an untrusted script",
                 "required_capabilities": [CAPABILITY],
             });
             admin.post("/api/tasks", &task).await?;
@@ -100,10 +100,10 @@ async fn reach_from_here(somebody: &str, steps: &Steps) -> Result<()> {
     let answer = answer.context("starting a shell")?;
     ensure!(
         answer.status.success(),
-        "{somebody} does not answer this machine: {}",
+        "{somebody} is not reachable from this machine: {}",
         String::from_utf8_lossy(&answer.stderr)
     );
-    steps.say(&format!("{somebody} answers this machine"));
+    steps.say(&format!("{somebody} is reachable from this machine"));
     Ok(())
 }
 
@@ -142,7 +142,7 @@ fn say_outcome(steps: &Steps, outcome: &Value) -> Result<()> {
     steps.say("the agent runs a script there that sorts something and calls the same address:");
     say!("{}", quoted(&format!("{stdout}{stderr}")));
     if exit_code != NO_CURL {
-        steps.say("it has sorted, and reached nobody");
+        steps.say("the script ran, and its network request was blocked");
     }
     Ok(())
 }

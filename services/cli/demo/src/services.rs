@@ -38,7 +38,7 @@ pub async fn fresh(
         None => admin.post("/api/services", &body).await,
     };
     let service = service.with_context(|| format!("making the service {name}"))?;
-    let substitute = substitute.map_or(String::new(), |it| format!(", substitute {}", it.name));
+    let substitute = substitute.map_or(String::new(), |it| format!(", fallback {}", it.name));
     steps.say(&format!(
         "service {name} may spend {budget_usd:.2} USD a day{substitute}"
     ));

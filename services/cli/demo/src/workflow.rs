@@ -16,7 +16,7 @@ pub async fn apply(layout: &Layout, api: &Api, path: &str, steps: &Steps) -> Res
     let workflow = create(api, &file).await;
     let workflow = workflow.with_context(|| path.to_owned())?;
     steps.say(&format!(
-        "workflow {}, version {}, is that of {path}",
+        "workflow {}, version {}, is applied from {path}",
         text(&workflow, "name")?,
         workflow["version"]
     ));

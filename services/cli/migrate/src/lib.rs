@@ -204,7 +204,7 @@ fn name_what_depends(error: sqlx::Error) -> anyhow::Error {
     let error = anyhow::Error::new(error);
     match detail {
         Some(detail) => error.context(format!(
-            "{detail}: drop what is yours, migrate, and make it again"
+            "{detail}: drop your dependent objects, migrate, and recreate them"
         )),
         None => error,
     }

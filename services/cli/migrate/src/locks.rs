@@ -36,11 +36,11 @@ pub(super) async fn in_transaction<T>(
             let holder = oldest_holder(connection).await.unwrap_or_default();
             let minutes = PATIENCE.as_secs() / 60;
             return Err(error.context(format!(
-                "{what}: others were in the way for {minutes} minutes{holder}"
+                "{what}: blocked by other sessions for {minutes} minutes{holder}"
             )));
         }
         if std::mem::take(&mut is_first) {
-            say!("  {what}: others are in the way; waiting for them, while requests go on");
+            say!("  {what}: waiting for locks held by other sessions; requests are still served");
         }
         tokio::time::sleep(PAUSE).await;
     }

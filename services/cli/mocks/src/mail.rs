@@ -49,7 +49,7 @@ pub fn url(port: u16) -> String {
 /// Serves on this port until the process ends, and prints what comes.
 pub async fn serve(port: u16) -> Result<()> {
     let mut stand_in = StandIn::open(port, true).await?;
-    say!("standing in for a mail server at {}", stand_in.url());
+    say!("mock SMTP server at {}", stand_in.url());
     stand_in.server.ended().await
 }
 

@@ -154,7 +154,7 @@ fn url(port: u16) -> String {
 
 async fn serve(port: u16) -> Result<()> {
     let mut stand_in = StandIn::open(port, true).await?;
-    say!("standing in for OpenAI at {}", stand_in.url());
+    say!("mock of OpenAI at {}", stand_in.url());
     stand_in.server.ended().await
 }
 

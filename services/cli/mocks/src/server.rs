@@ -58,7 +58,7 @@ impl Server {
     /// Waits for its end, which comes only with a panic.
     pub(super) async fn ended(&mut self) -> Result<()> {
         let ended = &mut self.accepting;
-        ended.await.context("the stand-in panicked")
+        ended.await.context("the mock panicked")
     }
 }
 

@@ -102,7 +102,7 @@ impl Api {
     ) -> Result<Response> {
         let sent = self.request(method, path, body).send().await;
         let answer =
-            sent.context("the API did not answer; is it running? `devart status` tells")?;
+            sent.context("the API did not answer; is it running? Check with `devart status`")?;
         let status = answer.status();
         if status.is_success() {
             return Ok(answer);
@@ -110,7 +110,7 @@ impl Api {
         let problem: Value = answer.json().await.unwrap_or_default();
         match problem["detail"].as_str() {
             Some(detail) => bail!("{detail}"),
-            None => bail!("the API answered {status}"),
+            None => bail!("the API returned {status}"),
         }
     }
 
@@ -156,13 +156,15 @@ async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
     let sent = request.timeout(PATIENCE).send().await;
     let response = sent.context("the API did not answer")?;
     let status = response.status().as_u16();
-    let body = response.text().await.context("the answer broke off")?;
+    let body = response
+        .text()
+        .await
+        .context("the response was interrupted")?;
     if body.is_empty() {
         return Ok((status, Value::Null));
     }
     let value = serde_json::from_str(&body);
-    let value =
-        value.with_context(|| format!("the API answered something else than JSON: {body}"))?;
+    let value = value.with_context(|| format!("the API's response is not JSON: {body}"))?;
     Ok((status, value))
 }
 
@@ -179,5 +181,5 @@ pub fn text(value: &Value, field: &str) -> Result<String> {
     let found = value.get(field).and_then(Value::as_str);
     found
         .map(str::to_owned)
-        .with_context(|| format!("the answer has no {field}: {value}"))
+        .with_context(|| format!("the response has no {field}: {value}"))
 }

@@ -25,12 +25,17 @@ pub async fn of(connection: &mut PgConnection, email: &str) -> Result<Vec<GivenK
 pub fn name(keys: &[GivenKey]) {
     let (agents, scripts): (Vec<_>, Vec<_>) = keys.iter().partition(|key| key.is_agents);
     if !scripts.is_empty() {
-        say!("These keys of scripts, given out by them, open no more than they may do now.");
-        say!("Others make new ones: devart service-account rotate NAME");
+        say!(
+            "These service account keys, issued by this user, are now limited to the user's \
+             current role."
+        );
+        say!("To replace them: devart service-account rotate NAME");
         list(&scripts);
     }
     if !agents.is_empty() {
-        say!("These keys of agents, given out by them, go on working. Replace what they may know:");
+        say!(
+            "These agent keys, issued by this user, still work. Replace any that the user may know:"
+        );
         list(&agents);
     }
 }

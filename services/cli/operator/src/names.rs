@@ -14,7 +14,7 @@ pub fn line(text: &str, longest: usize) -> Result<String, String> {
         return Err("it must not be empty".to_owned());
     }
     if text.chars().any(is_unprintable) {
-        return Err("it must not have a line end or another control character in it".to_owned());
+        return Err("it must not contain line breaks or other control characters".to_owned());
     }
     if text.chars().count() > longest {
         return Err(format!("it must have at most {longest} characters"));
@@ -29,7 +29,7 @@ pub fn email(text: &str) -> Result<String, String> {
         .split_once('@')
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty());
     if !is_address || text.contains(char::is_whitespace) {
-        return Err("it must be an address as name@example.org".to_owned());
+        return Err("it must be an email address, such as name@example.org".to_owned());
     }
     Ok(text)
 }
@@ -37,7 +37,7 @@ pub fn email(text: &str) -> Result<String, String> {
 /// The address of a new account: one that its owner can sign in with.
 pub fn new_email(text: &str) -> Result<String, String> {
     let address = devart_kit::mail::address(text);
-    address.ok_or_else(|| "it must be an address as name@example.org".to_owned())
+    address.ok_or_else(|| "it must be an email address, such as name@example.org".to_owned())
 }
 
 /// Controls, and the separators of lines and paragraphs.

@@ -23,11 +23,11 @@ pub fn require_password(text: &str) -> Result<()> {
 /// What a person may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Role {
-    /// Everything.
+    /// Full access.
     Admin,
-    /// Work, agents, budgets, approvals.
+    /// Manages tasks, agents, budgets and approvals.
     Supervisor,
-    /// Looking.
+    /// Read-only access.
     Viewer,
 }
 

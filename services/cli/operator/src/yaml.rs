@@ -283,7 +283,7 @@ impl Reader {
         self.parts += parts;
         ensure!(
             self.parts <= MOST_PARTS,
-            "there is too much of it, or aliases repeat too much"
+            "the document is too large, or its aliases expand too much"
         );
         match self.open.last_mut() {
             Some((Open::List(items), _)) => items.push(value),
@@ -309,7 +309,7 @@ fn scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value
     if let Some(tag) = tag {
         ensure!(
             tag.is_yaml_core_schema() && tag.suffix == "str",
-            "the tag {tag} means nothing here"
+            "the tag {tag} is not supported"
         );
         return Ok(Value::String(text.into_owned()));
     }
@@ -379,7 +379,7 @@ mod tests {
         assert_eq!(told("a: 1\nb: 2\na: 3"), "line 3: a is given twice");
         assert_eq!(
             told("a: !secret x"),
-            "line 1: the tag !secret means nothing here"
+            "line 1: the tag !secret is not supported"
         );
         assert!(told("a: 1\n---\nb: 2").contains("one document only"));
     }

@@ -50,7 +50,8 @@ impl Cluster {
         user.make_dir(dir, 0o700)?;
         if !user.can_enter(dir) {
             bail!(
-                "the Postgres user cannot enter {}: a directory above it is closed; choose another place",
+                "the Postgres user cannot enter {}: a parent directory denies access; choose \
+                 another place",
                 dir.display()
             );
         }

@@ -24,7 +24,7 @@ pub struct WrongPassword;
 
 impl std::fmt::Display for WrongPassword {
     fn fmt(&self, f: &mut std::fmt::Formatter) -> std::fmt::Result {
-        f.write_str("it has another password than .devart/env")
+        f.write_str("its password differs from the one in .devart/env")
     }
 }
 
@@ -73,7 +73,7 @@ async fn bridge(bridge: &Bridge, installation: &Installation, ports: &Ports) -> 
         None => well,
         Some(StandIn {
             instead_of, takes, ..
-        }) => format!("{well}; no {instead_of} is set, so a stand-in takes the {takes}"),
+        }) => format!("{well}; no {instead_of} is set, so a mock receives the {takes}"),
     })
 }
 

@@ -55,7 +55,7 @@ const RABBITMQ: Port = Port::new("DEVART_RABBITMQ_PORT", "RabbitMQ", 56720);
 const RABBITMQ_DIST: Port = Port::new("DEVART_RABBITMQ_DIST_PORT", "RabbitMQ's tools", 56740);
 const EPMD: Port = Port::new("DEVART_EPMD_PORT", "Erlang's port mapper", 43690);
 
-const MAIL: Port = Port::new("DEVART_MAIL_PORT", "the stand-in for a mail server", 8093);
+const MAIL: Port = Port::new("DEVART_MAIL_PORT", "the mock SMTP server", 8093);
 
 const REALTIME: Port = Port::new("DEVART_REALTIME_PORT", "realtime", 8095);
 
@@ -78,7 +78,7 @@ fn parts() -> Vec<(&'static str, Port)> {
         let stand_in = bridge.stand_in.as_ref()?;
         let port = Port {
             variable: format!("DEVART_{}STAND_IN_PORT", bridge.prefix()).into(),
-            what: format!("the stand-in for {}", bridge.outside).into(),
+            what: format!("the mock of {}", bridge.outside).into(),
             default: stand_in.port,
         };
         Some((stand_in.part, port))

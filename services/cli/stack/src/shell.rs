@@ -118,7 +118,7 @@ pub fn as_root(program: &str) -> Result<Command> {
         return Ok(Command::new(program));
     }
     if !Path::new("/usr/bin/sudo").exists() {
-        bail!("this needs root's rights and there is no sudo: run it as root, or install sudo");
+        bail!("this needs root privileges and there is no sudo: run it as root, or install sudo");
     }
     let mut sudo = Command::new("/usr/bin/sudo");
     sudo.arg("-n");
@@ -143,7 +143,8 @@ fn ask_for_password() -> Result<()> {
     use std::io::IsTerminal;
     if !std::io::stdin().is_terminal() {
         bail!(
-            "this needs root's rights, and sudo would ask for a password: run `sudo -v` first, or run as root"
+            "this needs root privileges, and sudo would ask for a password: run `sudo -v` \
+             first, or run as root"
         );
     }
     let status = Command::new("/usr/bin/sudo")

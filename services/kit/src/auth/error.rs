@@ -13,7 +13,7 @@ pub enum AuthError {
     #[error("the key cannot be looked up: {0}")]
     Database(#[from] sqlx::Error),
     /// Whether a token is good cannot be told: its issuer's keys cannot be had just now.
-    #[error("the keys that this token is checked with cannot be had just now; try again")]
+    #[error("the keys that verify this token are temporarily unavailable; try again")]
     KeysUnavailable,
     /// A token could not be signed.
     #[error("a token could not be signed: {0}")]

@@ -83,7 +83,7 @@ impl Tokens {
     fn with_keys(verifier: Verifier, keys: Vec<SigningKey>) -> anyhow::Result<Self> {
         ensure!(
             !keys.is_empty(),
-            "API_JWT_ALGORITHM is ES256, which takes a key: set API_JWT_SIGNING_KEY"
+            "API_JWT_ALGORITHM is ES256, which requires a key: set API_JWT_SIGNING_KEY"
         );
         let mut header = Header::new(Algorithm::ES256);
         header.kid = Some(keys[0].public.id.clone());

@@ -33,7 +33,7 @@ impl KeySet {
             keys: Vec<Value>,
         }
         let document: Document =
-            serde_json::from_slice(document).context("it is no set of keys in JSON")?;
+            serde_json::from_slice(document).context("it is not a JSON Web Key Set")?;
         let published = document.keys.into_iter();
         let published = published.filter_map(|key| serde_json::from_value::<Published>(key).ok());
         Ok(Self(published.filter_map(Published::into_key).collect()))

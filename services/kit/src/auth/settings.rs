@@ -6,7 +6,7 @@ use secrecy::SecretString;
 /// Whose tokens count. For every service that people or agents can reach.
 #[derive(Debug, Clone, Args)]
 pub struct CheckingArgs {
-    /// Checks tokens that are signed with HS256, and signs them; at least 32 bytes.
+    /// Secret that signs and verifies HS256 tokens; at least 32 bytes.
     #[arg(
         long,
         env = "SUPABASE_JWT_SECRET",
@@ -19,8 +19,8 @@ pub struct CheckingArgs {
     #[arg(long, env = "API_JWT_ISSUERS", default_value = "devart")]
     pub jwt_issuers: String,
 
-    /// Where the keys are published that check tokens signed with ES256 or RS256. By default where
-    /// Supabase Auth has them, if SUPABASE_URL is set.
+    /// URL of the public keys that verify ES256 and RS256 tokens. Default: those of Supabase Auth,
+    /// if SUPABASE_URL is set.
     #[arg(long, env = "SUPABASE_JWKS_URL", default_value = "")]
     pub jwks_url: String,
 }
@@ -38,8 +38,8 @@ pub struct SigningArgs {
     )]
     pub jwt_algorithm: SigningAlgorithm,
 
-    /// A private key of the curve P-256: PKCS#8, in PEM or in base64. Several, comma-separated,
-    /// while it is being changed: all count, the first one signs.
+    /// P-256 private key (PKCS#8, as PEM or base64). To rotate, list several, comma-separated: all
+    /// verify, the first signs.
     #[arg(
         long,
         env = "API_JWT_SIGNING_KEY",
@@ -52,10 +52,10 @@ pub struct SigningArgs {
 /// What tokens can be signed with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum SigningAlgorithm {
-    /// A secret, which also checks them.
+    /// A shared secret that signs and verifies tokens.
     #[value(name = "HS256")]
     Hs256,
-    /// A private key, whose public one is published.
+    /// A private key whose public key is published.
     #[value(name = "ES256")]
     Es256,
 }

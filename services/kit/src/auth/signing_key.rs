@@ -41,11 +41,11 @@ impl SigningKey {
                 .map_err(|_| anyhow!("it is neither PEM nor base64"))?,
         };
         let private = match bytes.starts_with(PEM) {
-            true => EncodingKey::from_ec_pem(&bytes).context("it is no EC key in PKCS#8")?,
+            true => EncodingKey::from_ec_pem(&bytes).context("it is not an EC key in PKCS#8")?,
             false => EncodingKey::from_ec_der(&bytes),
         };
         let key = Jwk::from_encoding_key(&private, Algorithm::ES256)
-            .context("it is no key of the curve P-256 in PKCS#8")?;
+            .context("it is not a P-256 key in PKCS#8")?;
         Ok(Self {
             checking: DecodingKey::from_jwk(&key)?,
             public: PublicKey::of(&key)?,
@@ -57,7 +57,7 @@ impl SigningKey {
 impl PublicKey {
     fn of(key: &Jwk) -> anyhow::Result<Self> {
         let AlgorithmParameters::EllipticCurve(point) = &key.algorithm else {
-            return Err(anyhow!("it is no EC key"));
+            return Err(anyhow!("it is not an EC key"));
         };
         Ok(Self {
             id: key.thumbprint(ThumbprintHash::SHA256)?,

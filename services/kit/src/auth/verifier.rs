@@ -82,7 +82,9 @@ impl Verifier {
             }
             (Some(Role::DevartAgent), Some(id)) => (agent(id, &claims)?, Role::DevartAgent),
             _ => {
-                return Err(AuthError::refused("the token names no person and no agent"));
+                return Err(AuthError::refused(
+                    "the token identifies neither a user nor an agent",
+                ));
             }
         };
         Ok((identity, Caller::new(role, &Value::Object(claims))))

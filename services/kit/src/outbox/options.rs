@@ -27,7 +27,7 @@ pub struct OutboxOptions {
     #[arg(long = "outbox-lease-seconds", env = "OUTBOX_LEASE_SECONDS", default_value_t = Self::default().lease_seconds)]
     pub lease_seconds: u32,
 
-    /// A message that failed so often is buried.
+    /// Attempts after which a message is dead-lettered.
     #[arg(long = "outbox-max-attempts", env = "OUTBOX_MAX_ATTEMPTS", default_value_t = Self::default().max_attempts)]
     pub max_attempts: u32,
 
@@ -39,11 +39,11 @@ pub struct OutboxOptions {
     #[arg(long = "outbox-retry-max-ms", env = "OUTBOX_RETRY_MAX_MS", default_value_t = Self::default().retry_max_ms)]
     pub retry_max_ms: u64,
 
-    /// How often to look for due rows when no wake-up came, in milliseconds.
+    /// Polling interval when no notification arrives, in milliseconds.
     #[arg(long = "outbox-poll-ms", env = "OUTBOX_POLL_MS", default_value_t = Self::default().poll_ms)]
     pub poll_ms: u64,
 
-    /// How long handlers may go on after the order to stop, in milliseconds.
+    /// Grace period for running handlers at shutdown, in milliseconds.
     #[arg(long = "outbox-shutdown-grace-ms", env = "OUTBOX_SHUTDOWN_GRACE_MS", default_value_t = Self::default().shutdown_grace_ms)]
     pub shutdown_grace_ms: u64,
 }

@@ -24,11 +24,11 @@ pub use webhook::Webhook;
 /// How we learn what people do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Source {
-    /// We ask Telegram, which waits until there is something.
+    /// Use long polling.
     Poll,
     /// Telegram calls TELEGRAM_WEBHOOK_URL.
     Webhook,
-    /// Not at all: people are told and cannot answer.
+    /// Send alerts only; ignore commands and buttons.
     Off,
 }
 

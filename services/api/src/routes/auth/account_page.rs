@@ -13,9 +13,9 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(account_page))
 }
 
-/// Page for mailed links
+/// Page for email links
 ///
-/// For people: choose a password after an invitation or a recovery, confirm an address.
+/// Lets a user choose a password after an invitation or a reset, or confirm an email address.
 #[utoipa::path(
     get, path = "/account", tag = "sessions", security(()),
     responses((status = 200, body = String, content_type = "text/html"), Problems),

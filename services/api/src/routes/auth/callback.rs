@@ -31,9 +31,9 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(callback))
 }
 
-/// Come back from GitHub
+/// GitHub OAuth callback
 ///
-/// For browsers, to the page that began it, with `code` or with `error` and its like.
+/// Redirects the browser to the page that started the sign-in, with `code` or `error`.
 #[utoipa::path(
     get, path = "/auth/v1/callback", tag = "sessions", params(CallbackQuery), security(()),
     responses((status = 302, description = "To the page"), Problems),
@@ -82,7 +82,7 @@ async fn sign_in(
     let github = state.issuer()?.github.as_ref().ok_or_else(unknown)?;
     let visitor = github.visitor(&code.ok_or_else(unknown)?, browser).await;
     let visitor = visitor.map_err(|error| {
-        tracing::warn!(%error, "somebody could not sign in with GitHub: {error}");
+        tracing::warn!(%error, "a GitHub sign-in failed: {error}");
         unknown()
     })?;
     let code = Secret::random();

@@ -22,10 +22,10 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(recover))
 }
 
-/// Ask for a new password
+/// Request a password reset
 ///
-/// By a mailed link that is good for an hour. The answer is the same whether there is such an account
-/// or not.
+/// Sends an email with a link that is valid for one hour. The response does not reveal whether the
+/// account exists.
 #[utoipa::path(
     post, path = "/auth/v1/recover", tag = "sessions", params(RedirectQuery), security(()),
     request_body = RecoveryRequest, responses((status = 200, body = Object), Problems),

@@ -15,7 +15,7 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(settings))
 }
 
-/// How people can log in
+/// List sign-in methods
 #[utoipa::path(
     get, path = "/auth/v1/settings", tag = "sessions", security(()),
     responses((status = 200, body = SignInSettings), Problems),

@@ -27,10 +27,10 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(signup))
 }
 
-/// Make an account
+/// Sign up
 ///
-/// Where the setting `sign_up_open` allows it. The account is there once its address is confirmed by a
-/// mailed link. The answer is the same where there is one already; its owner is told by mail.
+/// Requires the setting `sign_up_open`. The account is created once the email address is confirmed.
+/// If it already exists, the response is the same and its owner is notified by email.
 #[utoipa::path(
     post, path = "/auth/v1/signup", tag = "sessions", params(RedirectQuery), security(()),
     request_body = SignUpRequest, responses((status = 200, body = User), Problems),

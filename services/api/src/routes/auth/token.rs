@@ -26,11 +26,11 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(token))
 }
 
-/// Log in, or go on
+/// Log in or refresh a session
 ///
-/// For a session of one hour. `password` takes e-mail address and password; `refresh_token` the token
-/// of the last session, which is good once; `pkce` a code and its verifier. The body has at most 16
-/// KiB.
+/// Returns a one-hour session. The grant `password` takes an email address and password,
+/// `refresh_token` a single-use refresh token, and `pkce` a code and its verifier. The body is
+/// limited to 16 KiB.
 #[utoipa::path(
     post, path = "/auth/v1/token", tag = "sessions", params(TokenQuery),
     request_body = SignIn, security(()),

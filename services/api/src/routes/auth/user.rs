@@ -36,9 +36,9 @@ async fn get(who: SignedIn) -> ApiResult<Json<User>> {
 
 /// Change your account
 ///
-/// All of it or nothing. Another password ends your other sessions. Another address of e-mail counts
-/// when the old one and the new one have confirmed it, each by a mailed link; with `current_password`
-/// the new one is enough.
+/// The change is atomic. A new password ends your other sessions. A new email address must be
+/// confirmed from both the old and the new address, or only from the new one if you send
+/// `current_password`.
 #[utoipa::path(
     put, path = "/auth/v1/user", tag = "sessions", params(RedirectQuery),
     request_body = UserChanges, responses((status = 200, body = User), Problems),

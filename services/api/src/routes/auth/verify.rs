@@ -31,11 +31,11 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new().routes(routes!(open, verify))
 }
 
-/// Open a mailed link
+/// Open an email link
 ///
-/// Leads to the page that asked for it, with `code` for the grant `pkce`; or with `token_hash` and
-/// `type` for POST /auth/v1/verify, when no browser can have the verifier. Changes nothing, so
-/// programs that look into mails may open it, too. A page is also told why a link is worth nothing.
+/// Redirects to the requesting page with `code` for the grant `pkce`, or with `token_hash` and
+/// `type` for POST /auth/v1/verify if no browser has the verifier. An invalid link redirects with
+/// the reason. It changes nothing, so email scanners can open it safely.
 #[utoipa::path(
     get, path = "/auth/v1/verify", tag = "sessions", params(LinkQuery), security(()),
     responses((status = 303, description = "To the page"), Problems),
@@ -65,7 +65,7 @@ async fn open(
     Ok(Redirect::to(place.as_str()))
 }
 
-/// Log in with a mailed link
+/// Log in with an email link
 #[utoipa::path(
     post, path = "/auth/v1/verify", tag = "sessions", security(()), request_body = LinkRequest,
     responses((status = 200, body = SessionAnswer), Problems),

@@ -29,7 +29,8 @@ const PATIENCE: Duration = Duration::from_secs(90);
 
 /// Makes what is missing, and prints what there is.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
-    let steps = &Steps::begin("Look at the console: work goes on there, and some waits for you.");
+    let steps =
+        &Steps::begin("Console: an agent keeps running there, and the inbox has requests for you.");
     let agent = resident::settle(layout, supervisor, steps).await?;
     limit(admin, &agent).await?;
     let service_id = spent_service(admin, &agent).await?;
@@ -51,7 +52,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
         ("comment", "AWAITING_APPROVAL"),
     )
     .await?;
-    steps.say("a comment on a pull request waits for your yes");
+    steps.say("a comment on a pull request is waiting for your approval");
     task(
         supervisor,
         "Draw a banner for the shop",
@@ -60,7 +61,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     )
     .await?;
     steps.say(&format!(
-        "a task waits for money: {SPENT} has spent its budget"
+        "a task is waiting for budget: {SPENT} has spent its budget"
     ));
     task(
         supervisor,
@@ -69,13 +70,13 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
         prices,
     )
     .await?;
-    steps.say("a task has failed, and can be tried again");
+    steps.say("a task has failed and can be retried");
     started(supervisor, REPORT, &json!({}), ("numbers", "WAITING")).await?;
     schedule(supervisor).await?;
-    steps.say("a report waits for its numbers; the next one begins at 7:00 UTC");
+    steps.say("a report is waiting for an event; the next one is scheduled for 7:00 UTC");
     task(supervisor, "Watch the shop", "IN_PROGRESS", watch).await?;
     steps.say(&format!(
-        "{} is at work, and takes what you ask of it: a task that needs an agent that can {CAPABILITY}",
+        "{} is running and claims any task with the required capability {CAPABILITY}",
         demo_agent::PART
     ));
     Ok(())

@@ -46,8 +46,7 @@ impl Errand {
             _ => {
                 tokio::time::sleep(MOMENT).await;
                 Some(json!({
-                    "summary": "Done by the demo's agent, which only says so. Register an agent \
-                                of your own for real work."
+                    "summary": "Simulated by the demo agent. Register your own agent for real work."
                 }))
             }
         };

@@ -131,15 +131,12 @@ impl Worker {
     async fn heartbeat(&self) -> Result<Value> {
         let body = json!({"detail": {"lease_tokens": self.leases}});
         let answer = self.api.put("/api/agents/heartbeat", &body).await?;
-        ensure!(
-            answer["stop"] != true,
-            "people have taken it out of service"
-        );
+        ensure!(answer["stop"] != true, "it has been deactivated");
         Ok(answer)
     }
 
     async fn start(&mut self, invitation: &[u8]) -> Result<()> {
-        let invitation: Value = serde_json::from_slice(invitation).context("an invitation")?;
+        let invitation: Value = serde_json::from_slice(invitation).context("a notification")?;
         let path = format!("/api/tasks/{}/start", text(&invitation, "task_id")?);
         let (status, task) = self.api.ask(&path, &json!({})).await?;
         match status {

@@ -117,7 +117,7 @@ fn settings(port: u16) -> Vec<(&'static str, String)> {
 
 async fn serve(port: u16) -> Result<()> {
     let mut stand_in = StandIn::open(port, true).await?;
-    say!("standing in for GitHub at {}", stand_in.url());
+    say!("mock of GitHub at {}", stand_in.url());
     stand_in.server.ended().await
 }
 

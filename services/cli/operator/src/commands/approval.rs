@@ -14,7 +14,7 @@ use crate::{names, people};
 /// Whose vote it is.
 #[derive(Debug, Args)]
 pub struct Voter {
-    /// Vote as this person, under every rule, instead of as an operator
+    /// Vote as this user, subject to all approval rules, instead of as an operator
     #[arg(long = "as", value_name = "EMAIL", value_parser = names::email)]
     person: Option<String>,
 }
@@ -22,7 +22,7 @@ pub struct Voter {
 /// What to show.
 #[derive(Debug, Args)]
 pub struct Inbox {
-    /// All of one approval: with the exact action, or with all that is in the task
+    /// Show one approval in full, with its exact action or its task
     id: Option<GivenId>,
 }
 
@@ -30,7 +30,7 @@ pub struct Inbox {
 #[derive(Debug, Args)]
 pub struct Approve {
     id: GivenId,
-    /// Kept with the vote
+    /// Comment stored with the vote
     #[arg(long, value_parser = comment)]
     comment: Option<String>,
     #[command(flatten)]
@@ -41,7 +41,7 @@ pub struct Approve {
 #[derive(Debug, Args)]
 pub struct Refuse {
     id: GivenId,
-    /// Told to whoever asked
+    /// Reason shown to the requester
     #[arg(value_parser = comment)]
     why: String,
     #[command(flatten)]
@@ -52,10 +52,10 @@ pub struct Refuse {
 #[derive(Debug, Args)]
 pub struct Delegate {
     id: GivenId,
-    /// Who votes instead
+    /// The new approver
     #[arg(value_parser = names::email)]
     to: String,
-    /// Whose vote it is
+    /// The current approver
     #[arg(long = "as", value_name = "EMAIL", value_parser = names::email)]
     person: String,
 }
@@ -149,7 +149,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .await
         .context("looking at what failed or stands still")?;
     match (&waiting[..], id) {
-        ([], _) if troubles.is_empty() => say!("Nothing waits for people."),
+        ([], _) if troubles.is_empty() => say!("The inbox is empty."),
         ([one], Some(_)) => one.show(),
         (all, _) => all.iter().for_each(Waiting::list),
     }
@@ -228,13 +228,13 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
     .map_err(refusal)?;
     transaction.commit().await.map_err(refusal)?;
     match (decision.name, status.as_str()) {
-        ("delegate", _) => say!("They are asked now."),
+        ("delegate", _) => say!("Delegated."),
         ("revise", _) => say!("Sent back."),
         (_, "APPROVED") if is_own => say!("Approved, as their own request."),
         (_, "APPROVED") => say!("Approved."),
         (_, "REJECTED") => say!("Rejected."),
         // The statement began before the vote.
-        _ => say!("The vote counts: {} of {quorum}.", votes + 1),
+        _ => say!("Vote recorded: {} of {quorum}.", votes + 1),
     }
     close(connection).await
 }
@@ -268,10 +268,10 @@ impl Trouble {
     /// On two lines.
     fn list(&self) {
         let what = match self.kind.as_str() {
-            "task" | "run" => "failed for good",
+            "task" | "run" => "failed permanently",
             "schedule" => "has paused itself",
             "stop" => "is in force",
-            _ => "waits for an agent that can take it",
+            _ => "is waiting for an agent with the required capabilities",
         };
         let kind = if self.kind == "starved" {
             "task"
@@ -361,7 +361,7 @@ impl Waiting {
 /// Said of what strangers may have written.
 fn origin(is_from_outside: bool) -> &'static str {
     match is_from_outside {
-        true => ", FROM OUTSIDE",
+        true => ", UNTRUSTED INPUT",
         false => "",
     }
 }

@@ -13,12 +13,12 @@ use crate::{columns, names};
 /// What to tell of.
 #[derive(Debug, Args)]
 pub struct Costs {
-    /// One task: what it has cost, and why it is flagged
+    /// Show one task's cost and why it is flagged
     task: Option<GivenId>,
     /// How many days to look back
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(i32).range(1..=3660))]
     days: i32,
-    /// Say why the task's cost is as it should be, so that it is flagged no more
+    /// Unflag the task, giving the reason why its cost is expected
     #[arg(long, value_name = "WHY", requires = "task", value_parser = reason)]
     unflag: Option<String>,
 }
@@ -45,15 +45,7 @@ const TABLES: [Table; 4] = [
     },
     Table {
         about: "Tasks, by kind",
-        columns: &[
-            "kind",
-            "tasks",
-            "USD",
-            "average",
-            "95 of 100",
-            "failed",
-            "wasted",
-        ],
+        columns: &["kind", "tasks", "USD", "average", "p95", "failed", "wasted"],
         rows: "
             select array[
                 kind, tasks::text, round(total_usd, 2)::text, round(average_usd, 4)::text,
@@ -61,15 +53,8 @@ const TABLES: [Table; 4] = [
             from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1) limit 50",
     },
     Table {
-        about: "Services, and what they will have spent when their window ends",
-        columns: &[
-            "service",
-            "spent",
-            "limit",
-            "expected",
-            "give or take",
-            "window ends",
-        ],
+        about: "Services, with projected spend at the end of the budget window",
+        columns: &["service", "spent", "limit", "expected", "±", "window ends"],
         rows: "
             select array[
                 service, round(spent_usd, 2)::text, coalesce(round(budget_usd, 2)::text, '-'),
@@ -81,7 +66,7 @@ const TABLES: [Table; 4] = [
             order by coalesce(expected_usd, spent_usd) desc limit 50",
     },
     Table {
-        about: "Flagged, as they cost far more than others of their kind (devart costs TASK)",
+        about: "Cost anomalies (details: devart costs TASK)",
         columns: &["task", "kind", "USD", "usually"],
         rows: "
             select array[
@@ -182,11 +167,11 @@ async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
         .context("asking what the task has cost")?;
     let (title, kind, own, children, wasted, Json(attempts)) =
         row.with_context(|| format!("there is no task {task_id}"))?;
-    say!("{title:?} ({kind:?}) has cost {own} USD, and what is below it {children}");
+    say!("{title:?} ({kind:?}) has cost {own} USD, and its descendants {children}");
     for attempt in attempts {
         say!("  {}", attempt.line());
     }
-    say!("  for nothing, by failed and rescued attempts: {wasted}");
+    say!("  wasted on failed and recovered attempts: {wasted}");
     let flag: Option<(String, bool, Option<String>)> = sqlx::query_as(FLAG)
         .bind(task_id)
         .fetch_optional(connection)
@@ -209,7 +194,7 @@ impl Attempt {
         let outcome = self.outcome.as_deref().unwrap_or("lasts");
         let wasted = match self.wasted_usd.as_f64() {
             Some(0.0) => String::new(),
-            _ => format!(", {} of it for nothing", self.wasted_usd),
+            _ => format!(", {} of it wasted", self.wasted_usd),
         };
         format!("{which}: {} ({outcome}{wasted})", self.spent_usd)
     }
@@ -229,7 +214,7 @@ async fn unflag(connection: &mut PgConnection, task_id: Uuid, reason: &str) -> R
         );
     }
     unflagged.map_err(database::explain)?;
-    say!("The task {task_id} is flagged no more.");
+    say!("The task {task_id} is no longer flagged.");
     Ok(())
 }
 
@@ -248,10 +233,7 @@ mod tests {
         let failed = json!({
             "attempt": 1, "spent_usd": 1.25, "outcome": "failed", "wasted_usd": 1.0,
         });
-        assert_eq!(
-            line(failed),
-            "attempt 1: 1.25 (failed, 1.0 of it for nothing)"
-        );
+        assert_eq!(line(failed), "attempt 1: 1.25 (failed, 1.0 of it wasted)");
         let lasting = json!({"attempt": null, "spent_usd": 2, "outcome": null, "wasted_usd": 0});
         assert_eq!(line(lasting), "outside of any attempt: 2 (lasts)");
     }

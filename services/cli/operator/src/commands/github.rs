@@ -17,38 +17,38 @@ use crate::names;
 /// What can be done about GitHub.
 #[derive(Debug, Subcommand)]
 pub enum Github {
-    /// What pull requests, and other events of repositories, become; without a command, all rules
+    /// Manage the rules that turn repository events into tasks or runs; lists them by default
     Rules {
         #[command(subcommand)]
         command: Option<Rules>,
     },
-    /// Show what GitHub has delivered, the latest first, and what became of it
+    /// List webhook deliveries and their outcomes, newest first
     Deliveries {
-        /// How many at most
+        /// Maximum number of deliveries
         #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(i32).range(1..=1000))]
         limit: i32,
     },
-    /// Ask GitHub to deliver once more
+    /// Ask GitHub to redeliver a webhook
     Redeliver {
-        /// As `deliveries` and GitHub show it
+        /// Delivery ID, as shown by `deliveries` and by GitHub
         #[arg(value_parser = names::name)]
         delivery_id: String,
     },
-    /// Print the address at which GitHub has a new App filled in, and what to do there
+    /// Print a link that creates a preconfigured GitHub App, with instructions
     AppManifest(app::AppManifest),
 }
 
 /// What can be done with rules.
 #[derive(Debug, Subcommand)]
 pub enum Rules {
-    /// Set a rule, in place of the one for the same repositories and event
+    /// Set a rule, replacing the one for the same repositories and event
     Set(SetRule),
     /// Remove a rule
     Remove {
-        /// As `rules` shows it
+        /// Repository pattern, as shown by `rules`
         #[arg(value_parser = names::name)]
         repository: String,
-        /// As `rules` shows it
+        /// Repository pattern, as shown by `rules`
         #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
         event: String,
     },
@@ -60,10 +60,10 @@ const PULL_REQUEST: &str = "pull_request";
 /// A rule.
 #[derive(Debug, Args)]
 pub struct SetRule {
-    /// owner/name, owner/* or *; the most exact one counts
+    /// owner/name, owner/* or *; the most specific rule applies
     #[arg(value_parser = names::name)]
     repository: String,
-    /// Of what: another event as GitHub calls it, like push or issues.opened
+    /// GitHub event other than a pull request, such as push or issues.opened
     #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
     event: String,
     /// Start this workflow
@@ -74,13 +74,13 @@ pub struct SetRule {
         conflicts_with = "capabilities"
     )]
     workflow: Option<String>,
-    /// Make a task for an agent that can do this; may be given several times
+    /// Create a task that requires this capability; may be repeated
     #[arg(long = "capability", value_parser = names::name)]
     capabilities: Vec<String>,
-    /// Of that task, or of the steps of the workflow that have none of their own
+    /// Priority of the task, or of the workflow's task templates that set none
     #[arg(long, default_value = "critical", value_parser = ["critical", "high", "medium", "low"])]
     priority: String,
-    /// Trust who can push there: no approval before an agent acts outside for them
+    /// Trust authors with push access: agents need no approval for external actions on their behalf
     #[arg(long)]
     trusted: bool,
 }
@@ -234,7 +234,7 @@ async fn deliveries(db: &mut PgConnection, limit: i32) -> Result<()> {
             .fetch_all(db)
             .await?;
     if deliveries.is_empty() {
-        say!("GitHub has delivered nothing yet. What it tried, the page of the App there shows.");
+        say!("No deliveries yet. The App's settings on GitHub list attempted deliveries.");
     }
     deliveries.iter().for_each(|it| say!("{}", it.line()));
     Ok(())
@@ -246,7 +246,7 @@ async fn redeliver(db: &mut PgConnection, delivery_id: &str) -> Result<()> {
         .execute(db)
         .await
         .map_err(refusal)?;
-    say!("GitHub is asked to deliver {delivery_id} once more.");
+    say!("Requested redelivery of {delivery_id}.");
     Ok(())
 }
 

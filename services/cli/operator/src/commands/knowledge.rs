@@ -21,7 +21,7 @@ pub enum Knowledge {
     /// Add the documents of a folder: Markdown, MDX, reStructuredText, text, HTML, CSV, Word
     /// (.docx), and PDF where poppler-utils is installed. A later import updates them
     Import(Import),
-    /// Show the passages that say most about something
+    /// Show the passages most relevant to a query
     Search(Search),
     /// Show the documents, the newest first
     List,
@@ -33,14 +33,15 @@ pub enum Knowledge {
 #[derive(Debug, Args)]
 pub struct Import {
     folder: PathBuf,
-    /// What their sources begin with; by default the folder's name, preceded by its parent's if
+    /// Prefix of the documents' sources; by default the folder's name, preceded by its parent's if
     /// another folder was imported under that name
     #[arg(long = "as", value_name = "NAME")]
     name: Option<String>,
-    /// Delete what was imported under this name before and is in the folder no more
+    /// Delete documents imported under this name that are no longer in the folder
     #[arg(long)]
     remove_missing: bool,
-    /// Strangers wrote them: agents see them only while they work on something from outside
+    /// Mark the documents as untrusted input: agents see them only while working on an untrusted
+    /// task
     #[arg(long)]
     external: bool,
 }
@@ -99,7 +100,7 @@ async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
     let query = it.words.join(" ");
     let found = find(db, &query, it.results).await?;
     if found.is_empty() {
-        say!("nothing is said about that");
+        say!("no results");
     }
     for passage in &found {
         let place = [&passage.title, &passage.headings];
@@ -112,15 +113,17 @@ async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
         say!("  {}", passage.highlights.replace('\n', "\n  "));
         let rank = |rank: Option<i32>| rank.map_or("-".to_owned(), |it| it.to_string());
         say!(
-            "  score {:.4}, by words {}, by meaning {}\n",
+            "  score {:.4}, keyword rank {}, semantic rank {}\n",
             passage.score,
             rank(passage.text_rank),
             rank(passage.vector_rank)
         );
     }
     match found.iter().find_map(|it| it.embedding_model.as_deref()) {
-        Some(model) => say!("meanings by {model}"),
-        None => say!("by words only: nothing is embedded yet, or its bridge is away"),
+        Some(model) => say!("semantic search by {model}"),
+        None => {
+            say!("keyword search only: nothing is embedded yet, or the embedding bridge is down")
+        }
     }
     Ok(())
 }
@@ -153,7 +156,7 @@ async fn find(db: &mut PgConnection, query: &str, results: i32) -> Result<Vec<Fo
 /// What is said behind the source of what strangers wrote.
 fn mark(is_from_outside: bool) -> &'static str {
     match is_from_outside {
-        true => " (from outside)",
+        true => " (untrusted input)",
         false => "",
     }
 }

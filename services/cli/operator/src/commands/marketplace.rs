@@ -20,21 +20,21 @@ use crate::variables;
 /// What can be done with the marketplace.
 #[derive(Debug, Subcommand)]
 pub enum Marketplace {
-    /// Publish the workflow or the agent of a file
+    /// Publish a workflow or an agent from a file
     Publish(Publish),
-    /// Show what there is, with what was observed of it here
+    /// Search published items and show their usage statistics
     Search(Search),
     /// Show a version and its manifest
     Show(Named),
-    /// Make a workflow one of here, or register an agent
+    /// Install a workflow, or register an agent
     Install(Install),
-    /// Let nobody install a version any more; what was installed goes on
+    /// Prevent new installs of a version; existing installs keep working
     Yank(Judge),
-    /// Tell people that something else is better
+    /// Mark a version as deprecated
     Deprecate(Judge),
-    /// Take back that a version was yanked or deprecated
+    /// Undo a yank or a deprecation
     Restore(Judge),
-    /// Print an agent as the protocol A2A describes one
+    /// Print an agent's A2A agent card
     Card(Card),
     /// Print the JSON Schema of an agent's file, for editors
     Schema,
@@ -60,7 +60,7 @@ impl FromStr for Item {
                 name: name.to_owned(),
                 version,
             }),
-            _ => Err("it is written OWNER/NAME, or OWNER/NAME@VERSION".to_owned()),
+            _ => Err("expected OWNER/NAME or OWNER/NAME@VERSION".to_owned()),
         }
     }
 }
@@ -72,13 +72,13 @@ pub struct Publish {
     file: PathBuf,
     #[arg(value_name = "OWNER/NAME@VERSION")]
     item: Item,
-    /// What it is for; of a workflow its own when left out
+    /// Description; default: the workflow's own
     #[arg(long)]
     description: Option<String>,
-    /// A word to find it by; may be given several times
+    /// Search tag; may be repeated
     #[arg(long = "tag")]
     tags: Vec<String>,
-    /// Where people read more
+    /// URL of the documentation
     #[arg(long)]
     repository_url: Option<String>,
 }
@@ -86,14 +86,14 @@ pub struct Publish {
 /// What to look for.
 #[derive(Debug, Args)]
 pub struct Search {
-    /// Words that are all in name, description or tags
+    /// Words that must all occur in the name, description or tags
     words: Vec<String>,
     #[arg(long)]
     tag: Option<String>,
-    /// Only these
+    /// Show only items of this kind
     #[arg(long = "type", value_parser = ["agent", "workflow"])]
     kind: Option<String>,
-    /// What was used most comes first
+    /// Sort by usage, most used first
     #[arg(long)]
     by_use: bool,
 }
@@ -110,10 +110,10 @@ pub struct Named {
 pub struct Install {
     #[arg(value_name = "OWNER/NAME[@VERSION]")]
     item: Item,
-    /// What an agent is called here
+    /// Name under which to register the agent
     #[arg(long = "as", value_name = "NAME")]
     agent_name: Option<String>,
-    /// What an agent is configured with, as NAME=VALUE; may be given several times
+    /// Agent configuration as NAME=VALUE; may be repeated
     #[arg(long = "set", value_name = "NAME=VALUE")]
     configuration: Vec<String>,
 }
@@ -132,7 +132,7 @@ pub struct Judge {
 pub struct Card {
     #[arg(value_name = "OWNER/NAME[@VERSION]")]
     item: Item,
-    /// Where it answers the protocol
+    /// URL of the agent's A2A endpoint
     #[arg(long)]
     url: String,
 }
@@ -175,7 +175,7 @@ fn refusal(error: sqlx::Error) -> Error {
 
 fn version_of(item: &Item) -> Result<&str> {
     let version = item.version.as_deref();
-    version.with_context(|| format!("which version? It is written {}@1.0.0", item.name))
+    version.with_context(|| format!("a version is required, as in {}@1.0.0", item.name))
 }
 
 async fn publish(db: &mut PgConnection, it: &Publish) -> Result<()> {
@@ -226,7 +226,7 @@ impl Figures {
             return "not used in the last 30 days".to_owned();
         };
         format!(
-            "{} uses in 30 days, {:.0} % failed, half cost at most {} USD, 95 % at most {} USD",
+            "{} uses in 30 days, {:.0} % failed, median cost {} USD, p95 {} USD",
             self.uses,
             rate * 100.0,
             half.normalize(),
@@ -277,7 +277,7 @@ async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
     .fetch_all(db)
     .await?;
     match lines.is_empty() {
-        true => say!("There is nothing like this in the marketplace."),
+        true => say!("No matching items in the marketplace."),
         false => lines.iter().for_each(Line::say),
     }
     Ok(())
@@ -317,7 +317,7 @@ async fn existing_version(db: &mut PgConnection, item: &Item) -> Result<String> 
     .bind(&item.version)
     .fetch_optional(db)
     .await?;
-    version.with_context(|| format!("there is no such thing in the marketplace: {}", item.name))
+    version.with_context(|| format!("not found in the marketplace: {}", item.name))
 }
 
 /// What `devart.install_item` answers, as far as it is told here.
@@ -390,7 +390,7 @@ async fn judge(db: &mut PgConnection, it: &Judge, status: ItemStatus) -> Result<
 }
 
 async fn card(db: &mut PgConnection, it: &Card) -> Result<()> {
-    ensure!(it.url.contains("://"), "this is no address: {}", it.url);
+    ensure!(it.url.contains("://"), "not a valid URL: {}", it.url);
     let version = existing_version(db, &it.item).await?;
     let card: Option<Value> = sqlx::query_scalar("select devart.agent_card($1, $2, $3)")
         .bind(&it.item.name)
@@ -398,7 +398,7 @@ async fn card(db: &mut PgConnection, it: &Card) -> Result<()> {
         .bind(&it.url)
         .fetch_one(db)
         .await?;
-    let card = card.with_context(|| format!("{} is no agent", it.item.name))?;
+    let card = card.with_context(|| format!("{} is not an agent", it.item.name))?;
     output::print(&(output::json(&card) + "\n"));
     Ok(())
 }

@@ -11,7 +11,7 @@ use crate::{columns, names};
 /// What can be done with models.
 #[derive(Debug, Subcommand)]
 pub enum Model {
-    /// Add a model, or change the one with this name. What is left out comes from the price catalog
+    /// Add a model, or change the one with this name. Omitted options come from the price catalog
     Add(Box<Add>),
     /// List models with their prices and budgets
     List,
@@ -25,7 +25,7 @@ pub enum Model {
 /// A model to add or change.
 #[derive(Debug, Args)]
 pub struct Add {
-    /// What clients ask the gateway for
+    /// The model name that clients send to the gateway
     #[arg(value_parser = names::name)]
     name: String,
     /// A provider of the gateway: openai, anthropic, or NAME of GATEWAY_PROVIDER_<NAME>_URL

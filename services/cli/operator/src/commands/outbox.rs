@@ -10,24 +10,24 @@ use crate::names;
 /// What can be done with the outbox.
 #[derive(Debug, Subcommand)]
 pub enum Outbox {
-    /// Show each topic, or single messages with --topic or --buried
+    /// List topics, or individual messages with --topic or --buried
     List(List),
-    /// Deliver buried messages again: some by their ids, those of a topic, or all
+    /// Redeliver dead letters: by ID, by topic, or all
     Replay(Replay),
-    /// Delete buried messages, or any by their ids
+    /// Delete dead letters, or any messages by ID
     Purge(Purge),
 }
 
 /// What to show.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Single messages of this topic
+    /// List the messages of this topic
     #[arg(long, value_parser = names::name)]
     topic: Option<String>,
-    /// Only those that were given up
+    /// List only dead letters
     #[arg(long)]
     buried: bool,
-    /// How many messages at most
+    /// Maximum number of messages
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i32).range(1..))]
     limit: i32,
 }
@@ -36,12 +36,12 @@ pub struct List {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct Replay {
-    /// Ids of buried messages
+    /// IDs of dead letters
     ids: Vec<i64>,
-    /// All buried messages of this topic
+    /// All dead letters of this topic
     #[arg(long, value_parser = names::name)]
     topic: Option<String>,
-    /// All buried messages
+    /// All dead letters
     #[arg(long)]
     all: bool,
 }
@@ -52,7 +52,7 @@ pub struct Purge {
     /// Ids of messages, whatever their state
     #[arg(required_unless_present = "buried", conflicts_with_all = ["buried", "topic"])]
     ids: Vec<i64>,
-    /// All buried messages
+    /// All dead letters
     #[arg(long)]
     buried: bool,
     /// Only those of this topic

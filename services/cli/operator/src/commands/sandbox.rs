@@ -33,24 +33,24 @@ const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 /// What can be done with sandboxes.
 #[derive(Debug, Subcommand)]
 pub enum Sandbox {
-    /// Show those that have not ended, the newest first
+    /// List active sandboxes, newest first
     List(List),
-    /// Ask for one for an agent, wait until it runs, and print its id
+    /// Request a sandbox for an agent, wait until it runs, and print its ID
     Request(Request),
-    /// Run a command in one: `devart sandbox run ID -- ls -l`
+    /// Run a command in a sandbox: `devart sandbox run ID -- ls -l`
     Run(Run),
-    /// Show what has been written in one
+    /// Show a sandbox's log
     Logs(Logs),
-    /// Let one last longer
+    /// Extend a sandbox's lifetime
     Extend(Extend),
-    /// End one; nothing in it is kept
+    /// Stop a sandbox and delete its files
     Stop(Stop),
 }
 
 /// What to show.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Also those that have ended
+    /// Include sandboxes that have ended
     #[arg(long)]
     all: bool,
 }
@@ -61,13 +61,13 @@ pub struct Request {
     /// The agent's name
     #[arg(value_parser = names::name)]
     agent: String,
-    /// What it runs; that of the setting `sandbox_image` when left out
+    /// Container image; default: the setting `sandbox_image`
     #[arg(long, value_parser = names::name)]
     image: Option<String>,
-    /// What can be reached from it, as host:port or CIDR; may be given several times
+    /// Allowed network destination, as host:port or CIDR; may be repeated
     #[arg(long, value_parser = names::name)]
     egress: Vec<String>,
-    /// After how many seconds it ends by itself
+    /// Lifetime in seconds
     #[arg(long, default_value_t = 3600, value_parser = clap::value_parser!(i32).range(1..))]
     seconds: i32,
 }
@@ -76,7 +76,7 @@ pub struct Request {
 #[derive(Debug, Args)]
 pub struct Run {
     id: GivenId,
-    /// After how many seconds it is ended
+    /// Timeout in seconds
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3600))]
     timeout: u32,
     /// The program and its arguments
@@ -88,10 +88,10 @@ pub struct Run {
 #[derive(Debug, Args)]
 pub struct Logs {
     id: GivenId,
-    /// Go on until it ends
+    /// Follow the log until the sandbox ends
     #[arg(short, long)]
     follow: bool,
-    /// How many lines to begin with
+    /// Number of recent lines to show
     #[arg(short = 'n', long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     lines: u32,
 }
@@ -108,7 +108,7 @@ pub struct Extend {
 #[derive(Debug, Args)]
 pub struct Stop {
     id: GivenId,
-    /// Told to people
+    /// Reason shown to users
     #[arg(long, value_parser = reason)]
     reason: Option<String>,
 }
@@ -246,7 +246,7 @@ async fn wait_until_it_runs(db: &mut PgConnection, id: Uuid) -> Result<()> {
             SandboxStatus::Running => return Ok(()),
             SandboxStatus::Requested | SandboxStatus::Provisioning => ensure!(
                 Instant::now() < give_up_at,
-                "sandbox {id} does not run yet: {why}"
+                "sandbox {id} is not running yet: {why}"
             ),
             _ => bail!("sandbox {id} is {status}: {why}"),
         }
@@ -297,16 +297,19 @@ async fn run_in(it: &Run) -> Result<()> {
     let api = api().await?;
     let path = format!("/api/sandboxes/{}/exec", full_id(&api, &it.id).await?);
     let answer = api.follow(Method::POST, &path, Some(&body)).await?;
-    let outcome: Outcome = answer.json().await.context("the answer broke off")?;
+    let outcome: Outcome = answer
+        .json()
+        .await
+        .context("the response was interrupted")?;
     write(&mut stdout(), &outcome.stdout, stdout().is_terminal());
     write(&mut stderr(), &outcome.stderr, stderr().is_terminal());
     if outcome.is_truncated {
-        warn!("It wrote more than this, which is not kept.");
+        warn!("The output was truncated.");
     }
     match outcome.exit_code {
         Some(0) => Ok(()),
         Some(code) => process::exit(code),
-        None => bail!("its {} s were up, and it was ended", it.timeout),
+        None => bail!("the command timed out after {} s", it.timeout),
     }
 }
 
@@ -320,7 +323,11 @@ async fn logs(it: &Logs) -> Result<()> {
     let mut answer = api.follow(Method::GET, &path, None).await?;
     let is_terminal = stdout().is_terminal();
     let mut cut = Vec::new();
-    while let Some(piece) = answer.chunk().await.context("the log broke off")? {
+    while let Some(piece) = answer
+        .chunk()
+        .await
+        .context("the log stream was interrupted")?
+    {
         cut.extend_from_slice(&piece);
         let whole = whole_characters(&cut);
         let text = String::from_utf8_lossy(&cut[..whole]).into_owned();

@@ -15,17 +15,17 @@ use crate::{names, variables};
 /// What can be done with schedules.
 #[derive(Debug, Subcommand)]
 pub enum Schedule {
-    /// Start a workflow by the clock
+    /// Start a workflow on a cron schedule
     Add(Add),
     /// Show the schedules
     List,
     /// Show the next starts
     Next(Next),
-    /// Show the latest starts, and why some were left out
+    /// Show recent starts, and why any were skipped
     Starts(Named),
-    /// Let it start nothing until it is resumed
+    /// Pause a schedule
     Pause(Named),
-    /// Go on with the next start to come
+    /// Resume a schedule from its next start
     Resume(Named),
     /// Delete a schedule; the runs that it started stay
     Remove(Named),
@@ -47,13 +47,13 @@ pub struct Add {
     /// The workflow's name
     #[arg(long)]
     workflow: String,
-    /// Minute, hour, day of the month, month and weekday, or @daily and its like
+    /// Cron expression (minute, hour, day of month, month, weekday), or an alias such as @daily
     #[arg(long)]
     cron: String,
-    /// Whose clock it goes by
+    /// Time zone of the cron expression
     #[arg(long, default_value = "UTC")]
     time_zone: String,
-    /// When the run before is still open
+    /// What to do if the previous run has not finished
     #[arg(long, default_value = "skip")]
     overlap: Overlap,
     /// A variable as NAME=VALUE; may be given several times
@@ -223,7 +223,7 @@ async fn activate(db: &mut PgConnection, name: &str, active: bool) -> Result<()>
             .await
             .map_err(refusal)?;
     match active {
-        true => say!("{name} goes on at {}", shown(next_at)),
+        true => say!("{name} resumes at {}", shown(next_at)),
         false => say!("{name} is paused"),
     }
     Ok(())
@@ -235,6 +235,6 @@ async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
         .bind(id)
         .execute(db)
         .await?;
-    say!("{name} is no more");
+    say!("{name} was removed");
     Ok(())
 }

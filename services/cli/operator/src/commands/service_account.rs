@@ -14,15 +14,15 @@ use crate::people::Role;
 /// What can be done with service accounts.
 #[derive(Debug, Subcommand)]
 pub enum ServiceAccount {
-    /// Make an account and print its key, which is shown only now
+    /// Create a service account and print its key, which is shown only once
     Add(Add),
-    /// Show the accounts and their keys that work
+    /// List service accounts and their active keys
     List,
-    /// Print a further key; the older one works until it is revoked
+    /// Create a second key; the old key works until it is revoked
     Rotate(Named),
-    /// End a key at once
+    /// Revoke a key immediately
     Revoke(Revoke),
-    /// End an account and its keys at once
+    /// Delete a service account and revoke its keys
     Remove(Named),
 }
 
@@ -30,14 +30,14 @@ pub enum ServiceAccount {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scope {
     Tasks,
-    /// To register agents also takes tasks and money, which their keys open
+    /// Agents. Registering one also needs the scopes tasks and money, which its key grants
     Agents,
     /// Services, prices, budgets, charges
     Money,
     Settings,
     /// Stop and pause
     Stops,
-    /// Documents that people and agents search in
+    /// Documents in the knowledge base
     Knowledge,
 }
 
@@ -46,13 +46,13 @@ pub enum Scope {
 pub struct Add {
     #[arg(value_parser = names::name)]
     name: String,
-    /// What it may read, and at most change
+    /// Role, which limits what the account can read and change
     #[arg(long)]
     role: Role,
-    /// What it may change; may be given several times
+    /// Area that the account may change; may be repeated
     #[arg(long = "scope")]
     scopes: Vec<Scope>,
-    /// After how many days the key ends; never when left out
+    /// Days until the key expires; default: never
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=3660))]
     days: Option<u16>,
 }
@@ -69,7 +69,7 @@ pub struct Named {
 pub struct Revoke {
     #[arg(value_parser = names::name)]
     name: String,
-    /// As `list` shows it
+    /// The key, as shown by `list`
     #[arg(value_parser = names::name)]
     key_id: String,
 }

@@ -10,11 +10,11 @@ use sqlx::{Connection, PgConnection};
 /// What can be done with settings.
 #[derive(Debug, Subcommand)]
 pub enum Settings {
-    /// Show one with its default and what it may be
+    /// Show a setting with its default and allowed values
     Get(Named),
-    /// Change one; it counts at once, everywhere
+    /// Change a setting; takes effect immediately
     Set(Set),
-    /// Give one its default back
+    /// Reset a setting to its default
     Reset(Named),
 }
 
@@ -28,7 +28,7 @@ pub struct Named {
 #[derive(Debug, Args)]
 pub struct Set {
     key: String,
-    /// JSON; what is none counts as text
+    /// The value as JSON; anything else is read as a string
     #[arg(allow_hyphen_values = true)]
     value: String,
 }
@@ -119,7 +119,7 @@ impl Setting {
     fn show(&self) {
         say!("{}", self.line());
         say!("{}", self.description);
-        say!("It fits the JSON Schema {}", self.schema.0);
+        say!("It must match the JSON Schema {}", self.schema.0);
     }
 }
 

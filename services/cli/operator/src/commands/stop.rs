@@ -12,20 +12,20 @@ use crate::names;
 /// What can be paused by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
-    /// It gets no task and no money
+    /// Agent: it cannot claim tasks or spend money
     Agent,
-    /// None of its tasks is handed out, and it is billed for nothing
+    /// Service: its tasks cannot be claimed and it cannot be charged
     Service,
-    /// Its tasks, and what descends from them
+    /// Workflow run: its tasks and their descendants
     Run,
-    /// The task, and what descends from it
+    /// Task: the task and its descendants
     Task,
 }
 
 /// Why everything stops.
 #[derive(Debug, Args)]
 pub struct Stop {
-    /// Told to people and agents
+    /// Reason shown to users and agents
     #[arg(value_parser = reason)]
     reason: String,
 }
@@ -37,7 +37,7 @@ pub struct Pause {
     /// Its id, the last 8 characters of that, or the name of an agent or service
     #[arg(value_parser = GivenId::or_name)]
     id: GivenId,
-    /// Told to people and agents
+    /// Reason shown to users and agents
     #[arg(long, value_parser = reason)]
     reason: Option<String>,
 }
@@ -77,8 +77,8 @@ pub async fn stop(it: &Stop) -> Result<()> {
         .await
         .map_err(database::explain)
         .context("stopping")?;
-    say!("Stopped. What is in hand may be completed and settled; nothing else begins.");
-    say!("To go on: devart resume");
+    say!("Stopped. Running tasks can finish and settle; nothing new starts.");
+    say!("To resume: devart resume");
     close(connection).await
 }
 
@@ -95,7 +95,7 @@ pub async fn pause(it: &Pause) -> Result<()> {
         .await
         .map_err(database::explain)
         .with_context(|| format!("pausing the {kind} {id}"))?;
-    say!("Paused. To go on: devart resume {kind} {id}");
+    say!("Paused. To resume: devart resume {kind} {id}");
     close(connection).await
 }
 

@@ -10,12 +10,12 @@ use crate::{names, people};
 /// What can be done about a person's link.
 #[derive(Debug, Subcommand)]
 pub enum Telegram {
-    /// Print what a person sends the bot, so that it knows them
+    /// Print the command that a user sends to the bot to link their account
     Link {
         #[arg(value_parser = names::email)]
         email: String,
     },
-    /// Forget who a person is at Telegram
+    /// Unlink a user's Telegram account
     Unlink {
         #[arg(value_parser = names::email)]
         email: String,
@@ -40,7 +40,7 @@ async fn link(connection: &mut PgConnection, email: &str) -> Result<()> {
         .await
         .map_err(database::explain)
         .context("making a code")?;
-    say!("Within ten minutes, in a private chat with the bot: /link {code}");
+    say!("Within ten minutes, send this to the bot in a private chat: /link {code}");
     Ok(())
 }
 

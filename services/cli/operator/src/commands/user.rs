@@ -27,32 +27,32 @@ pub enum User {
         email: String,
         #[arg(long)]
         role: Role,
-        /// Read the password from standard input instead of making one up
+        /// Read the password from standard input instead of generating one
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Print a link by which somebody makes an account of their own; with SMTP_URL it is mailed, too
+    /// Print an invitation link; with SMTP_URL it is also sent by email
     Invite {
         #[arg(value_parser = names::new_email)]
         email: String,
         #[arg(long, default_value = "viewer")]
         role: Role,
     },
-    /// Change what somebody may do
+    /// Change a user's role
     Role {
         #[arg(value_parser = names::email)]
         email: String,
         role: Permission,
     },
-    /// Give somebody a new password, which ends their sessions
+    /// Reset a user's password and end their sessions
     Reset {
         #[arg(value_parser = names::email)]
         email: String,
-        /// Read the password from standard input instead of making one up
+        /// Read the password from standard input instead of generating one
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Show who has an account or is invited, and what they may do
+    /// List users and invitations with their roles
     List,
     /// Remove an account or an invitation
     Remove {
@@ -64,13 +64,13 @@ pub enum User {
 /// What somebody with an account may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Permission {
-    /// Everything.
+    /// Full access.
     Admin,
-    /// Work, agents, budgets, approvals.
+    /// Manages tasks, agents, budgets and approvals.
     Supervisor,
-    /// Looking.
+    /// Read-only access.
     Viewer,
-    /// Nothing.
+    /// No access.
     None,
 }
 
@@ -147,10 +147,11 @@ async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Resul
         return Ok(());
     };
     let address = setting("API_PUBLIC_URL").or_else(|| setting("API_URL"));
-    let address = address.context("API_PUBLIC_URL is not set: where do browsers reach the API?")?;
+    let address = address
+        .context("API_PUBLIC_URL is not set: set it to the URL at which browsers reach the API")?;
     let address = address.trim_end_matches('/');
     let link = format!("{address}/auth/v1/verify?token={}", token.text());
-    say!("link, good once within seven days: {link}");
+    say!("link, single-use and valid for seven days: {link}");
     mail(email, &link).await
 }
 
@@ -160,12 +161,12 @@ async fn mail(email: &str, link: &str) -> Result<()> {
         mail_from: setting("MAIL_FROM").unwrap_or_else(|| "devart <devart@localhost>".to_owned()),
     };
     let Some(mailer) = Mailer::new(&args)? else {
-        say!("It was not mailed, as no SMTP_URL is set: pass it on.");
+        say!("No email was sent because SMTP_URL is not set. Send the link yourself.");
         return Ok(());
     };
     let sent = mailer.send(&Letter::Invite.write(email, link)).await;
-    sent.context("the link was not mailed: pass it on")?;
-    say!("It was mailed.");
+    sent.context("the email could not be sent: send the link yourself")?;
+    say!("It was sent by email.");
     Ok(())
 }
 
@@ -196,7 +197,7 @@ async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) 
         .with_context(|| format!("changing the role of {email}"))?;
     match role.role() {
         Some(role) => say!("{email} is now {role}"),
-        None => say!("{email} may do nothing any more"),
+        None => say!("{email} no longer has access"),
     }
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())

@@ -22,7 +22,7 @@ const ERRORS: &str = "
 /// Which task.
 #[derive(Debug, Args)]
 pub struct Why {
-    /// Its id, or the last 8 characters of that; left out: all that are stuck
+    /// Task ID or its last 8 characters; omit it to list all stuck tasks
     task: Option<GivenId>,
 }
 
@@ -101,7 +101,7 @@ async fn list_stuck(connection: &mut PgConnection) -> Result<()> {
         .map_err(database::explain)
         .context("looking for what is stuck")?;
     if stuck.is_empty() {
-        say!("No task is stuck. Why a certain one is not done: devart why TASK");
+        say!("No task is stuck. To see why a task has not finished: devart why TASK");
     }
     for (task_id, title, status, problem) in stuck {
         say!(
@@ -116,7 +116,7 @@ impl Answer {
     fn lines(&self) -> Vec<String> {
         let mut lines = vec![format!("{}: {}", self.status, output::one_line(&self.why))];
         if self.trust == "external" {
-            lines.push("  from outside: strangers may have written what it says".to_owned());
+            lines.push("  this task may contain untrusted input".to_owned());
         }
         let times = [("since", &self.since), ("until", &self.until)];
         for (word, at) in times {
@@ -136,8 +136,8 @@ impl Mover {
         let words = [name, id, self.status.clone()];
         let words: Vec<String> = words.into_iter().flatten().collect();
         match words.is_empty() {
-            true => format!("  moved on by {}", self.kind),
-            false => format!("  moved on by {} {}", self.kind, words.join(" ")),
+            true => format!("  waiting on {}", self.kind),
+            false => format!("  waiting on {} {}", self.kind, words.join(" ")),
         }
     }
 }
@@ -162,10 +162,10 @@ mod tests {
             answer.lines(),
             [
                 "BLOCKED: It waits for \\u{1b}[2Ka task.".to_owned(),
-                "  from outside: strangers may have written what it says".to_owned(),
+                "  this task may contain untrusted input".to_owned(),
                 "  since 2026-01-31T12:00:00+00:00".to_owned(),
-                format!("  moved on by task \"a\\u{{1b}}\" {id} TODO"),
-                "  moved on by time".to_owned(),
+                format!("  waiting on task \"a\\u{{1b}}\" {id} TODO"),
+                "  waiting on time".to_owned(),
             ]
         );
     }

@@ -23,25 +23,25 @@ use crate::yaml::{self, Document};
 /// What can be done with workflows.
 #[derive(Debug, Subcommand)]
 pub enum Workflow {
-    /// Create the workflow of a file, or a new version of it
+    /// Create a workflow from a file, or a new version of it
     Apply(File),
     /// Show what `apply` would change
     Diff(File),
     /// Show the newest version of each workflow
     List,
-    /// Print a workflow as it was given, or as a file has it, if nothing is wrong with that
+    /// Show a stored workflow, or validate a file
     Show(Shown),
     /// Start a run
     Run(Run),
-    /// Show how far a run is, and what it costs
+    /// Show a run's progress and cost
     Status(OfRun),
-    /// Cancel a run and what is open of it
+    /// Cancel a run and its unfinished tasks
     Cancel(OfRun),
-    /// Go on with a run that has failed; what has succeeded stays
+    /// Retry a failed run, keeping the tasks that succeeded
     Retry(OfRun),
-    /// Start a new run at a template, with the results before it
+    /// Start a new run from a task template, reusing earlier results
     Fork(Fork),
-    /// Print the JSON Schema of such files, for editors
+    /// Print the JSON Schema of workflow files, for editors
     Schema,
 }
 
@@ -55,7 +55,7 @@ pub struct File {
 #[derive(Debug, Args)]
 pub struct Named {
     name: String,
-    /// The newest when left out
+    /// Workflow version; default: the newest
     #[arg(long)]
     version: Option<i32>,
 }
@@ -63,10 +63,10 @@ pub struct Named {
 /// A workflow by its name, or in a file.
 #[derive(Debug, Args)]
 pub struct Shown {
-    /// A file is what ends in .yaml, .yml or .json
+    /// A workflow name, or a file ending in .yaml, .yml or .json
     #[arg(value_name = "NAME|FILE")]
     workflow: String,
-    /// The newest when left out; of workflows that are there
+    /// Version of a stored workflow; default: the newest
     #[arg(long)]
     version: Option<i32>,
 }
@@ -76,10 +76,10 @@ pub struct Shown {
 pub struct Run {
     #[command(flatten)]
     workflow: Named,
-    /// A variable as NAME=VALUE; JSON, unless variables_schema wants a string. May be given several times
+    /// A variable as NAME=VALUE; JSON, unless variables_schema wants a string. May be repeated
     #[arg(long = "var", value_name = "NAME=VALUE")]
     variables: Vec<String>,
-    /// Show how it goes on until it has ended
+    /// Show progress until the run ends
     #[arg(long)]
     follow: bool,
 }
@@ -88,7 +88,7 @@ pub struct Run {
 #[derive(Debug, Args)]
 pub struct OfRun {
     id: GivenId,
-    /// Show how it goes on until it has ended
+    /// Show progress until the run ends
     #[arg(long)]
     follow: bool,
 }
@@ -97,16 +97,16 @@ pub struct OfRun {
 #[derive(Debug, Args)]
 pub struct Fork {
     id: GivenId,
-    /// The key of the template to begin with
+    /// Key of the task template to start from
     #[arg(long, value_name = "KEY")]
     from: String,
-    /// A variable that is different, as NAME=VALUE
+    /// Override a variable, as NAME=VALUE
     #[arg(long = "var", value_name = "NAME=VALUE")]
     variables: Vec<String>,
-    /// A variable that the new run does not have
+    /// Remove a variable from the new run
     #[arg(long, value_name = "NAME")]
     without: Vec<String>,
-    /// Show how it goes on until it has ended
+    /// Show progress until the run ends
     #[arg(long)]
     follow: bool,
 }
@@ -213,10 +213,10 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
             .map_err(|error| explain(error, file, &document))?;
     match before {
         _ if !is_active => say!(
-            "{name}, version {version}, is as it was, and not active: nobody can start it until \
-             devart.set_workflow_activation says so"
+            "{name}, version {version}, is unchanged and not active: activate it with \
+             devart.set_workflow_activation"
         ),
-        Some((before, _)) if before == version => say!("{name}, version {version}, is as it was"),
+        Some((before, _)) if before == version => say!("{name}, version {version}, is unchanged"),
         _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
     }
     Ok(())

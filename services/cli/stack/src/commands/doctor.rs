@@ -62,9 +62,9 @@ pub async fn run(layout: &Layout) -> Result<()> {
         .filter(|check| matches!(check.finding, Bad { .. }))
         .count();
     if broken > 0 {
-        bail!("{broken} of {} things need mending", checks.len());
+        bail!("{broken} of {} checks failed", checks.len());
     }
-    say!("\nNothing to mend.");
+    say!("\nNo problems found.");
     Ok(())
 }
 
@@ -76,7 +76,7 @@ fn print(check: &Check) {
             check.what
         ),
         Bad { what, mend } => say!(
-            "  BAD   {:<15} {what}\n                        mend:   {mend}",
+            "  BAD   {:<15} {what}\n                        fix:    {mend}",
             check.what
         ),
     }
@@ -240,7 +240,7 @@ fn secret(layout: &Layout, installation: &Installation) -> Finding {
     let secret = chosen.get(NAME).map(String::as_str);
     let secret = secret.or_else(|| installation.get(NAME).ok());
     match require_signing_secret(secret.unwrap_or_default()) {
-        Ok(()) => Good("nobody can guess what signs tokens".into()),
+        Ok(()) => Good("the token signing secret is strong".into()),
         Err(error) => bad(
             error.to_string(),
             format!("{NAME}=$(openssl rand -hex 32) devart up    (and remove {NAME} from .env)"),
@@ -277,7 +277,7 @@ fn bridges(installation: &Installation) -> Vec<Check> {
             _ if missing.is_empty() => return None,
             Some(stand_in) => Hint {
                 what: format!(
-                    "a stand-in for {} takes the {}",
+                    "a mock of {} receives the {}",
                     bridge.outside, stand_in.takes
                 ),
                 mend,
@@ -300,7 +300,7 @@ fn mail(layout: &Layout) -> Option<Check> {
     is_ours.then(|| Check {
         what: "mail",
         finding: Hint {
-            what: "a stand-in takes the mails to people: devart logs mail".into(),
+            what: "a mock SMTP server receives the emails: devart logs mail".into(),
             mend: "devart up    (after writing SMTP_URL and MAIL_FROM into .env)".into(),
         },
     })
@@ -341,7 +341,7 @@ fn way_out(part: &str, error: &anyhow::Error) -> String {
         // It sets the password that is recorded.
         _ if error.is::<WrongPassword>() => "devart up".to_owned(),
         "supervisor" => "devart up".to_owned(),
-        name => format!("devart down; devart up    (what it says: devart logs {name})"),
+        name => format!("devart down; devart up    (details: devart logs {name})"),
     }
 }
 
@@ -380,7 +380,7 @@ async fn database(layout: &Layout) -> Vec<Check> {
 /// Whether agents can have sandboxes, as `runner_at_work` decides it.
 async fn walls(connection: &mut PgConnection) -> Result<Finding> {
     let trouble: Option<String> = sqlx::query_scalar(
-        "select case when count(*) = 0 then 'no runner of sandboxes is at work'
+        "select case when count(*) = 0 then 'no sandbox runner is online'
              when bool_and(r.trouble is not null) then min(r.trouble) end
          from devart_private.sandbox_runners r
          where r.seen_at > clock_timestamp() - interval '1 minute'",
@@ -406,11 +406,12 @@ async fn newcomers(connection: &mut PgConnection) -> Result<Finding> {
     .fetch_one(connection)
     .await?;
     if !is_open {
-        return Ok(Good("only who is invited gets an account".into()));
+        return Ok(Good("sign-up is by invitation only".into()));
     }
     Ok(Hint {
         what: format!(
-            "anybody can make an account; it sees nothing, unless its domain is one of {domains}"
+            "anyone can sign up; a new account has no access unless its domain is one of \
+             {domains}"
         ),
         mend: ". .devart/env; psql \"$DATABASE_URL\" -c \"select devart.set_setting('sign_up_open', 'false')\"".into(),
     })
@@ -446,7 +447,9 @@ async fn preloaded(connection: &mut PgConnection) -> Result<Finding> {
         return Ok(Good("pg_devart is preloaded".into()));
     }
     Ok(Hint {
-        what: "pg_devart is not in shared_preload_libraries; it works, but each commit that wakes somebody sends its own NOTIFY, which cuts enqueueing by many clients to a third (make bench, `create`)".into(),
+        what: "pg_devart is not in shared_preload_libraries; it works, but each commit that wakes \
+             a listener sends its own NOTIFY, which cuts enqueueing by many clients to a third \
+             (make bench, `create`)".into(),
         mend: "devart down; devart up    (elsewhere: shared_preload_libraries = 'pg_devart' in postgresql.conf, and a restart)".into(),
     })
 }

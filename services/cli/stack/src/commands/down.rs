@@ -11,7 +11,7 @@ pub fn run(layout: &Layout) -> Result<()> {
     let stopped = supervisor::stop(layout)?;
     if !stopped.forced.is_empty() {
         say!(
-            "  did not answer, so ended by force: {}",
+            "  did not respond and was killed: {}",
             stopped.forced.join(", ")
         );
     }

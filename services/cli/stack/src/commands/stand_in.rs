@@ -16,6 +16,6 @@ pub async fn run(bridge: &str, port: u16) -> Result<()> {
     }
     let line = BRIDGES.iter().find(|it| it.name == bridge);
     let stand_in = line.and_then(|it| it.stand_in.as_ref());
-    let stand_in = stand_in.with_context(|| format!("there is no stand-in for {bridge}"))?;
+    let stand_in = stand_in.with_context(|| format!("there is no mock for {bridge}"))?;
     (stand_in.serve)(port).await
 }

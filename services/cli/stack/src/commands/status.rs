@@ -21,7 +21,7 @@ pub async fn run(layout: &Layout) -> Result<()> {
     // A database that cannot be asked has its line above.
     let _ = what_waits(layout).await;
     if parts.iter().any(|part| part.outcome.is_err()) {
-        bail!("not everything is well; `devart doctor` says what to do");
+        bail!("some parts are unhealthy; run `devart doctor` for fixes");
     }
     Ok(())
 }
@@ -47,5 +47,5 @@ async fn deferred_services(connection: &mut PgConnection) -> Result<Vec<String>>
     )
     .fetch_all(connection)
     .await
-    .context("asking for services that are put off")
+    .context("listing deferred services")
 }

@@ -41,12 +41,12 @@ pub async fn run(
 ) -> Result<()> {
     layout.create()?;
     let Some(_lock) = crate::lock::try_lock(&layout.run_dir().join("up.lock"))? else {
-        bail!("another `devart up` is at work here; wait for it");
+        bail!("another `devart up` is running here; wait for it");
     };
     Choice::for_data_dir(&layout.postgres_dir().join("data"))?;
     if let Some(other) = layout.sourced_from() {
         say!(
-            "  the environment is that of the installation in {}; its secrets are not taken over",
+            "  the environment belongs to the installation in {}; its secrets are ignored",
             other.display()
         );
     }

@@ -25,8 +25,8 @@ pub fn ensure(stage: &Stage, log: &Path) -> Result<((), String)> {
     match conda_programs::fetch(PROGRAM, VERSION, &[PROGRAM], &directory, log) {
         Ok(()) => Ok(((), format!("fetched {VERSION}"))),
         Err(error) => {
-            warn!("checks will do without cargo-deny: {error:#}");
-            Ok(((), "not to be had".to_owned()))
+            warn!("checks will run without cargo-deny: {error:#}");
+            Ok(((), "not available".to_owned()))
         }
     }
 }

@@ -17,10 +17,7 @@ pub fn fetch(
     log: &Path,
 ) -> Result<()> {
     let has_it = Command::new("micromamba").arg("--version").output().is_ok();
-    ensure!(
-        has_it,
-        "there is no micromamba here, which brings {package}"
-    );
+    ensure!(has_it, "micromamba is required to install {package}");
     whole_programs::place(programs, directory, |work| {
         fetch_in(work, &format!("{package}={version}"), log)?;
         Ok(work.join("environment/bin"))

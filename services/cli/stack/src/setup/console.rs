@@ -27,7 +27,10 @@ pub fn ensure(
         Err(error) => {
             let why = format!("{error:#}");
             let why = why.lines().next().unwrap_or_default();
-            Ok(((), format!("not built, so the API shows none: {why}")))
+            Ok((
+                (),
+                format!("not built, so the API serves no console: {why}"),
+            ))
         }
     }
 }
@@ -42,7 +45,7 @@ fn build(layout: &Layout, stage: &Stage, log: &Path) -> Result<()> {
     let folder = folder(layout);
     let sources = tree_sha256(std::slice::from_ref(&folder))?;
     node::ensure(layout, stage, log)?;
-    stage.progress("installing what the console is built with".to_owned());
+    stage.progress("installing the console's build tools".to_owned());
     node::install(layout, &folder, log)?;
     stage.progress("building the console".to_owned());
     let mut build = node::command(layout, "npm");

@@ -18,7 +18,7 @@ pub fn fetch(url: &str, place: &Path, sha256: &str, watch: impl FnMut(u64)) -> R
     let fetched = download(url, draft, watch).and_then(|()| {
         ensure!(
             file_sha256(draft)? == sha256,
-            "{url} is another file than it was"
+            "{url} does not match its expected checksum"
         );
         std::fs::rename(draft, place).with_context(|| format!("keeping {}", place.display()))
     });

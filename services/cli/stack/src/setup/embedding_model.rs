@@ -67,7 +67,7 @@ fn bring(hub: &str, cache: &Path, place: &Path, stage: &Stage) -> (bool, String)
             let why = why.lines().next().unwrap_or_default();
             (
                 false,
-                format!("not to be had, so searches compare words: {why}"),
+                format!("not available, so search uses keywords only: {why}"),
             )
         }
     }
@@ -116,7 +116,7 @@ mod tests {
         std::fs::remove_dir_all(&folder).expect("removed");
         assert!(!is_new && !is_there);
         assert!(
-            said.starts_with("not to be had, so searches compare words: "),
+            said.starts_with("not available, so search uses keywords only: "),
             "{said}"
         );
     }

@@ -52,9 +52,9 @@ pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<((), String)
         }
         Err(error) => {
             let why = format!("{error:#}");
-            warn!("tests have only a stand-in for the API server of Kubernetes: {why}");
+            warn!("tests have only a mock of the API server of Kubernetes: {why}");
             std::fs::write(&note, why).with_context(|| format!("writing {}", note.display()))?;
-            Ok(((), "not to be had".to_owned()))
+            Ok(((), "not available".to_owned()))
         }
     }
 }

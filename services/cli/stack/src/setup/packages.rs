@@ -69,7 +69,7 @@ fn require_reachable(postgres: &Postgres) -> Result<()> {
     let programs = postgres.bin("");
     if !ServerUser::for_server("postgres")?.can_enter(&programs) {
         bail!(
-            "the Postgres user cannot enter {}: a directory above it is closed",
+            "the Postgres user cannot enter {}: a parent directory denies access",
             programs.display()
         );
     }

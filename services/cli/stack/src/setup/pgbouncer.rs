@@ -72,7 +72,7 @@ fn outcome(built: &[&str], missing: &[&str]) -> String {
     let part = |what: &str, versions: &[&str]| {
         (!versions.is_empty()).then(|| format!("{what} {}", versions.join(", ")))
     };
-    let parts = [part("built", built), part("not to be had:", missing)];
+    let parts = [part("built", built), part("not available:", missing)];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     if parts.is_empty() {
         return "current".to_owned();
@@ -137,7 +137,7 @@ mod tests {
         assert_eq!(outcome(&["1.18", "1.24"], &[]), "built 1.18, 1.24");
         assert_eq!(
             outcome(&["1.18"], &["1.24"]),
-            "built 1.18; not to be had: 1.24"
+            "built 1.18; not available: 1.24"
         );
     }
 }

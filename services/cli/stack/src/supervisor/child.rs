@@ -164,7 +164,7 @@ impl Child {
         let ended = tokio::time::timeout(self.part.patience, child.wait()).await;
         let is_forced = ended.is_err();
         if is_forced {
-            self.say("did not stop in time; ending it by force");
+            self.say("did not stop in time; killing it");
             let _ = tokio::time::timeout(FORCE_PATIENCE, child.kill()).await;
         }
         (self.part.after_stop)();

@@ -14,16 +14,16 @@ const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
 /// Where the App is to be.
 #[derive(Debug, Args)]
 pub struct AppManifest {
-    /// Where GitHub reaches the API, as https://devart.example.org; API_PUBLIC_URL when left out
+    /// Public URL of the API, such as https://devart.example.org; default: API_PUBLIC_URL
     #[arg(long)]
     url: Option<Url>,
-    /// The organization that is to own it; you when left out
+    /// The organization that will own the App; default: your account
     #[arg(long, value_parser = organization)]
     organization: Option<String>,
     /// The App's name, which must be unique across GitHub; devart with a random suffix when left out
     #[arg(long, value_parser = app_name)]
     name: Option<String>,
-    /// Print the manifest itself, as GitHub's "Register a GitHub App from a manifest" wants it
+    /// Print only the manifest, for GitHub's "Register a GitHub App from a manifest"
     #[arg(long)]
     json: bool,
 }
@@ -39,7 +39,7 @@ pub fn show(it: &AppManifest) -> Result<()> {
     let form = form(&manifest, &pages, it.organization.as_deref())?;
     let secrets = setting("GITHUB_WEBHOOK_SECRET");
     let secret = secrets.as_deref().and_then(|them| them.split(',').next());
-    say!("1. Open this address, where GitHub has the App filled in:\n\n   {form}\n");
+    say!("1. Open this link to a prefilled GitHub App form:\n\n   {form}\n");
     match secret {
         Some(secret) => {
             say!("2. Paste this as its webhook secret, and create it:\n\n   {secret}\n")
@@ -62,11 +62,11 @@ pub fn show(it: &AppManifest) -> Result<()> {
 fn public_address(given: Option<&Url>) -> Result<String> {
     let chosen = || {
         let address = setting("API_PUBLIC_URL");
-        address.context("where does GitHub reach the API? --url https://devart.example.org")
+        address.context("the API's public URL is required: --url https://devart.example.org")
     };
     let url = match given {
         Some(url) => url.clone(),
-        None => Url::parse(&chosen()?).context("API_PUBLIC_URL is no address")?,
+        None => Url::parse(&chosen()?).context("API_PUBLIC_URL is not a valid URL")?,
     };
     let is_reached = match url.host() {
         Some(Host::Domain(name)) => name != "localhost",
@@ -76,7 +76,7 @@ fn public_address(given: Option<&Url>) -> Result<String> {
     };
     ensure!(
         is_reached,
-        "GitHub does not reach {url}: give --url with an address that the world can call"
+        "GitHub cannot reach {url}: pass a public URL with --url"
     );
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
@@ -105,7 +105,7 @@ fn form(manifest: &Value, pages: &str, organization: Option<&str>) -> Result<Url
         Some(name) => Url::parse(&format!("{pages}/organizations/{name}/settings/apps/new")),
         None => Url::parse(&format!("{pages}/settings/apps/new")),
     }
-    .context("GITHUB_API_URL is no address")?;
+    .context("GITHUB_API_URL is not a valid URL")?;
     let text = |name: &str| manifest[name].as_str().unwrap_or_default().to_owned();
     let hook = manifest["hook_attributes"]["url"].as_str();
     let mut query = form.query_pairs_mut();

@@ -118,7 +118,7 @@ impl Servers {
         tokio::select! {
             _ = terminate.recv() => Ok(()),
             _ = interrupt.recv() => Ok(()),
-            status = supervisor.0.wait() => bail!("the supervisor ended by itself: {}", status?),
+            status = supervisor.0.wait() => bail!("the supervisor exited unexpectedly: {}", status?),
         }
     }
 }

@@ -1,0 +1,128 @@
+//! The layout of `devart --help`: commands grouped by job, each with an example.
+
+use clap::Command;
+
+/// The jobs, each with one example per command. An example's first word is the command.
+const JOBS: &[(&str, &[&str])] = &[
+    (
+        "Run the local stack",
+        &[
+            "up --no-demo",
+            "down",
+            "status",
+            "doctor",
+            "logs api --follow",
+            "setup --tests",
+            "demo",
+        ],
+    ),
+    (
+        "Set up agents and work",
+        &[
+            "agent register reviewer --capability code-review",
+            "model add smart --provider openai --upstream gpt-5-mini --budget 20/day",
+            "workflow run research --var 'question=What is a lease?' --follow",
+            "schedule add nightly --workflow report --cron '0 3 * * *'",
+            "knowledge import docs",
+            "sandbox request reviewer --seconds 600",
+            "marketplace search review",
+        ],
+    ),
+    (
+        "Monitor and control work",
+        &[
+            "why 5f3a9c1e",
+            "costs --days 30",
+            "stop 'The provider is billing twice'",
+            "pause task 5f3a9c1e --reason 'Wrong input'",
+            "resume task 5f3a9c1e",
+        ],
+    ),
+    (
+        "Decide approvals",
+        &[
+            "inbox",
+            "approve 7b2d40aa --comment 'Looks good'",
+            "reject 7b2d40aa 'Too expensive'",
+            "revise 7b2d40aa 'Shorten the summary'",
+            "delegate 7b2d40aa grace@example.org --as ada@example.org",
+        ],
+    ),
+    (
+        "Manage access",
+        &[
+            "user invite ada@example.org --role supervisor",
+            "service-account add ci --role supervisor --scope tasks",
+            "token --role viewer --hours 1",
+        ],
+    ),
+    (
+        "Connect other systems",
+        &[
+            "github rules set 'my-org/*' --workflow code-review",
+            "telegram link ada@example.org",
+            "outbox list --topic github.comment",
+        ],
+    ),
+    (
+        "Administer the database",
+        &[
+            "settings set retention_days_tasks 30",
+            "migrate --database-url postgres://devart@localhost/devart",
+            "backup /backups/monday",
+            "restore /backups/monday",
+            "schema",
+        ],
+    ),
+];
+
+/// Groups the list of subcommands by job and adds each one's example to its help.
+pub fn grouped(command: Command) -> Command {
+    let jobs = list_jobs(&command);
+    command
+        .help_template(format!(
+            "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{jobs}Options:\n{{options}}\n\n\
+             Run `devart COMMAND --help` for a command's options and an example."
+        ))
+        .mut_subcommands(|subcommand| {
+            let example = examples().find(|it| name_of(it) == subcommand.get_name());
+            match example {
+                Some(example) => subcommand.after_help(format!("Example:\n  devart {example}")),
+                None => subcommand,
+            }
+        })
+}
+
+fn list_jobs(command: &Command) -> String {
+    let width = examples().map(|it| name_of(it).len()).max().unwrap_or(0);
+    let others: Vec<&str> = command
+        .get_subcommands()
+        .filter(|it| !it.is_hide_set())
+        .map(Command::get_name)
+        .filter(|name| examples().all(|it| name_of(it) != *name))
+        .collect();
+    let mut jobs: Vec<(&str, &[&str])> = JOBS.to_vec();
+    if !others.is_empty() {
+        jobs.push(("Other commands", others.as_slice()));
+    }
+    let mut lines = Vec::new();
+    for (job, entries) in jobs {
+        lines.push(format!("{job}:\n"));
+        for name in entries.iter().copied().map(name_of) {
+            if let Some(about) = command.find_subcommand(name).and_then(Command::get_about) {
+                lines.push(format!("  {name:<width$}  {about}\n"));
+            }
+        }
+        lines.push("\n".to_owned());
+    }
+    lines.concat()
+}
+
+fn examples() -> impl Iterator<Item = &'static str> {
+    JOBS.iter()
+        .flat_map(|(_, examples)| examples.iter().copied())
+}
+
+fn name_of(example: &str) -> &str {
+    example.split_once(' ').map_or(example, |(name, _)| name)
+}
