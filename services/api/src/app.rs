@@ -14,7 +14,7 @@ use crate::error::ApiError;
 use crate::http::{address_limit, base_path, observe, security_headers, timeout};
 use crate::openapi::{ApiDocument, DOCS_PATH, DOCUMENT_PATH, with_optional_bodies};
 use crate::state::AppState;
-use crate::{console, routes, schema_gate};
+use crate::{console, routes};
 
 /// Everything this process serves.
 pub fn router(state: AppState, cors: Option<CorsLayer>) -> Router {
@@ -23,7 +23,10 @@ pub fn router(state: AppState, cors: Option<CorsLayer>) -> Router {
     let router = endpoints
         .merge(SwaggerUi::new(DOCS_PATH).url(DOCUMENT_PATH, document))
         .method_not_allowed_fallback(method_not_allowed)
-        .layer(from_fn_with_state(state.clone(), schema_gate::guard))
+        .layer(from_fn_with_state(
+            state.clone(),
+            crate::http::schema_guard::guard,
+        ))
         .layer(from_fn_with_state(state.clone(), timeout::limit_time))
         .layer(from_fn_with_state(
             state.clone(),

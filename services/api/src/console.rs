@@ -6,13 +6,14 @@
 mod files;
 mod settings;
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
 use crate::error::ApiError;
-use crate::state::AppState;
 pub use settings::Console;
 
 /// What the console reads first.
@@ -33,31 +34,27 @@ pub fn is_built() -> bool {
 }
 
 /// `/config.json`. Whoever serves the files elsewhere learns the policy from here.
-pub async fn settings(State(state): State<AppState>) -> impl IntoResponse {
-    let policy = [(header::CONTENT_SECURITY_POLICY, policy(&state))];
-    (policy, Json(state.console.settings.clone()))
+pub async fn settings(State(console): State<Arc<Console>>) -> impl IntoResponse {
+    let policy = [(header::CONTENT_SECURITY_POLICY, console.policy.clone())];
+    (policy, Json(console.settings.clone()))
 }
 
 /// Fallback, for what the API has no endpoint for: a file of the console, or its page, which finds
 /// out by itself what was meant.
-pub async fn answer(State(state): State<AppState>, request: Request) -> Response {
+pub async fn answer(State(console): State<Arc<Console>>, request: Request) -> Response {
     let path = request.uri().path().trim_start_matches('/');
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     let is_of_programs = OF_PROGRAMS.contains(&path.split('/').next().unwrap_or_default());
     let found = match is_read && !is_of_programs {
-        true => file_or_page(path, &state.console.base_path, request.headers()),
+        true => file_or_page(path, &console.base_path, request.headers()),
         false => None,
     };
     let Some(mut found) = found else {
         return ApiError::no_such_path().into_response();
     };
     let headers = found.headers_mut();
-    headers.insert(header::CONTENT_SECURITY_POLICY, policy(&state));
+    headers.insert(header::CONTENT_SECURITY_POLICY, console.policy.clone());
     found
-}
-
-fn policy(state: &AppState) -> HeaderValue {
-    state.console.policy.clone()
 }
 
 fn file_or_page(path: &str, base_path: &str, asked: &HeaderMap) -> Option<Response> {

@@ -1,7 +1,6 @@
 //! The one error of the API, answered as RFC 9457 `application/problem+json`.
 
 mod auth;
-mod database;
 mod sign_in;
 
 use std::time::Duration;

@@ -10,12 +10,15 @@ mod console;
 mod data;
 mod error;
 mod http;
+mod intake;
 mod issuer;
 mod limits;
 mod maintenance;
 mod model;
 mod openapi;
+mod password;
 mod pools;
+mod post;
 #[cfg(any(test, fuzzing))]
 pub mod properties;
 mod realtime_door;

@@ -11,13 +11,13 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::account_attempts::AccountAttempts;
-use crate::auth::password;
 use crate::broker_door::PresentedLogin;
 use crate::config::LimitArgs;
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::Bounds;
-use crate::http::body_room::BodyRoom;
-use crate::http::delivery_rooms::DeliveryRooms;
+use crate::intake::body::Bounds;
+use crate::intake::body_room::BodyRoom;
+use crate::intake::delivery_rooms::DeliveryRooms;
+use crate::password;
 use crate::turns::Turns;
 
 /// Keys that have been quiet for long enough are forgotten this often.

@@ -6,9 +6,10 @@ use serde_json::Value;
 
 use crate::auth::session::Credential;
 use crate::error::ApiResult;
-use crate::http::json::{StorableText, TaskJson};
-use crate::http::{body, url};
+use crate::http::url;
+use crate::intake::body;
 use crate::model::history::HistoryQuery;
+use crate::model::json::{StorableText, TaskJson};
 use crate::model::setting::SettingFilter;
 use crate::model::task::{NewTask, TaskFilter};
 

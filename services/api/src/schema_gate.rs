@@ -7,17 +7,12 @@
 
 use std::time::Duration;
 
-use axum::extract::{Request, State};
-use axum::middleware::Next;
-use axum::response::Response;
-use devart_kit::endpoint::is_probe;
 use devart_kit::health::{DatabaseProblem, database_problem};
 use sqlx::PgPool;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::error::{ApiError, ApiResult};
-use crate::state::AppState;
 
 /// How soon a migration is noticed, and how soon an older database in the place of ours.
 const INTERVAL_CLOSED: Duration = Duration::from_secs(1);
@@ -91,7 +86,7 @@ impl SchemaGate {
     }
 
     /// Lets a request through, or says why not.
-    async fn pass(&self) -> ApiResult<()> {
+    pub async fn pass(&self) -> ApiResult<()> {
         match self.known().await {
             Schema::Ours => Ok(()),
             Schema::Unknown => Err(ApiError::unavailable()),
@@ -113,21 +108,6 @@ impl SchemaGate {
         let _ = tokio::time::timeout(PATIENCE, known).await;
         *self.0.borrow()
     }
-}
-
-/// Middleware: probes pass always, everything else while the gate is open.
-///
-/// # Errors
-/// 503 with the reason.
-pub async fn guard(
-    State(state): State<AppState>,
-    request: Request,
-    next: Next,
-) -> ApiResult<Response> {
-    if !is_probe(request.uri().path()) {
-        state.schema.pass().await?;
-    }
-    Ok(next.run(request).await)
 }
 
 #[cfg(test)]

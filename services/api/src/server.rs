@@ -19,8 +19,8 @@ use crate::app;
 use crate::config::Config;
 use crate::error::ApiError;
 use crate::http::{cors, security_headers};
-use crate::issuer::deliver_letters;
 use crate::pools;
+use crate::post::deliver_letters;
 use crate::state::AppState;
 
 /// Fires when tasks became claimable.

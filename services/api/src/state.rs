@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::extract::FromRef;
 use axum::http::StatusCode;
 use devart_kit::auth::Tokens;
 use devart_kit::connections::Places;
@@ -45,7 +46,7 @@ pub struct Shared {
     /// None where Supabase Auth issues sessions.
     issuer: Option<Issuer>,
     pub broker: BrokerDoor,
-    pub console: Console,
+    pub console: Arc<Console>,
     /// None where there is no realtime of ours: Supabase has its own.
     pub realtime: Option<RealtimeDoor>,
     /// Where agents reach the model gateway, without `/v1`.
@@ -63,6 +64,12 @@ pub struct Shared {
     pub maintenance: Maintenance,
     pub metrics: PrometheusHandle,
     pub shutdown: CancellationToken,
+}
+
+impl FromRef<AppState> for Arc<Console> {
+    fn from_ref(state: &AppState) -> Self {
+        Arc::clone(&state.console)
+    }
 }
 
 impl AppState {
@@ -106,7 +113,7 @@ impl AppState {
                 .then(|| Issuer::new(config))
                 .transpose()?,
             broker: BrokerDoor::new(&config.broker_secret, &config.broker_vhost),
-            console: Console::new(config)?,
+            console: Arc::new(Console::new(config)?),
             realtime,
             gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
             sandboxes: SandboxDoor::new(&config.sandbox_url, &config.sandbox_secret)?,

@@ -1,6 +1,5 @@
 //! Who is asking, as HTTP says it.
 
-pub mod password;
 pub mod session;
 mod signed_in;
 

@@ -3,10 +3,10 @@
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use crate::http::json::GivenJson;
 use crate::model::board::{
     BulkChange, BulkOutcome, ChildSpan, CountFilter, Phase, Replay, StepSpan, TaskMessage, Timeline,
 };
+use crate::model::json::GivenJson;
 use crate::model::overview::TaskCount;
 use crate::model::task::{Task, TaskPriority, Trust};
 

@@ -5,12 +5,12 @@ use sqlx::types::Json;
 use sqlx::{PgConnection, PgPool};
 use uuid::Uuid;
 
-use crate::http::json::GivenJson;
 use crate::model::agent::{Heartbeat, HeartbeatAnswer};
 use crate::model::claim::{
     ClaimedTask, FailureReport, Lease, LeaseExtension, Outcome, StatusChange, TaskRefusal,
     TaskRelease, TaskStanding,
 };
+use crate::model::json::GivenJson;
 
 const CLAIM: &str = "
     select task_id, title, description, priority, payload, attempt, lease_token, lease_expires_at,

@@ -5,11 +5,11 @@ use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use crate::http::json::GivenJson;
 use crate::model::hold::{
     Correction, CorrectionRequest, Dispatch, DispatchOutcome, DispatchedRequest, ExtendRequest,
     SettleRequest, Settlement,
 };
+use crate::model::json::GivenJson;
 
 const DISPATCH: &str = "
     select devart_private.dispatch_task_as(

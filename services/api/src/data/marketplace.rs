@@ -6,7 +6,7 @@ use sqlx::{FromRow, PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Order, Page, page};
-use crate::http::url::ItemVersion;
+use crate::model::marketplace::ItemVersion;
 use crate::model::marketplace::{
     Installation, Installed, Item, ItemFilter, ItemOrder, ItemStatus, ItemType, NewItem, WholeItem,
 };

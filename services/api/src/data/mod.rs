@@ -11,6 +11,7 @@ pub mod boards;
 pub mod broker;
 pub mod budgets;
 pub mod claims;
+mod error;
 pub mod gateway;
 pub mod github;
 pub mod holds;

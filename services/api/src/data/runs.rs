@@ -4,7 +4,7 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Page, page};
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 use crate::model::run::{Fork, Run, RunDetail, RunFilter, RunStatus, RunTemplate};
 
 macro_rules! run_columns {

@@ -3,7 +3,7 @@
 use sqlx::{PgConnection, QueryBuilder};
 
 use super::page::{Limit, Listed, Order, Page, page};
-use crate::http::json::SmallJson;
+use crate::model::json::SmallJson;
 use crate::model::setting::{Setting, SettingFilter};
 
 macro_rules! all {

@@ -6,8 +6,8 @@ use sqlx::{FromRow, PgConnection, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Order, Page, page};
-use crate::http::json::GivenJson;
 use crate::model::hold::Settlement;
+use crate::model::json::GivenJson;
 use crate::model::scalar::Timestamp;
 use crate::model::step::{
     EmittedEvent, NewEvent, NewWait, SavedStep, Step, StepBegin, StepCompletion, StepFailure,

@@ -5,8 +5,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 use devart_kit::endpoint::is_probe;
 
-use super::client_address::ClientAddress;
 use crate::error::ApiResult;
+use crate::intake::client_address::ClientAddress;
 use crate::state::AppState;
 
 /// Middleware: counts each request but probes against its address and remembers the address.

@@ -7,13 +7,13 @@ use serde::de::DeserializeOwned;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::body::{self, Bounds};
 use super::idempotency_key::{IdempotencyKey, Reservation};
 use super::nul;
 use super::reply::Reply;
 use super::service_name::{self, ServiceRef};
 use crate::auth::Session;
 use crate::error::{ApiError, ApiResult};
+use crate::intake::body::{self, Bounds};
 use crate::model::Validate;
 use crate::state::AppState;
 

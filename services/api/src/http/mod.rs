@@ -2,19 +2,15 @@
 
 pub mod address_limit;
 pub mod base_path;
-pub mod body;
-pub mod body_room;
 pub mod change;
 pub mod claim_key;
-pub mod client_address;
 pub mod cors;
 pub mod csv;
-pub mod delivery_rooms;
 pub mod idempotency_key;
-pub mod json;
 pub mod nul;
 pub mod observe;
 pub mod reply;
+pub mod schema_guard;
 pub mod security_headers;
 pub mod service_name;
 pub mod sign_in_body;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use serde::Deserialize;
 use serde_json::value::{RawValue, to_raw_value};
 use uuid::Uuid;
 
@@ -12,13 +11,10 @@ use super::url::segment;
 use crate::auth::Session;
 use crate::data;
 use crate::error::{ApiError, ApiResult};
+use crate::model::service::ServiceRef;
 
 /// The members of a body that refer to a service.
 const MEMBERS: [&str; 2] = ["service_id", "substitute_service_id"];
-
-/// A service's id or name. As an extractor: the `{id}` of a path.
-#[derive(Debug, Deserialize)]
-pub struct ServiceRef(String);
 
 impl<S: Send + Sync> FromRequestParts<S> for ServiceRef {
     type Rejection = ApiError;

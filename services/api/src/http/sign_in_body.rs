@@ -3,9 +3,9 @@
 use axum::extract::{FromRequest, Request};
 use serde::de::DeserializeOwned;
 
-use super::body::{self, Bounds};
-use super::client_address::ClientAddress;
 use crate::error::{ApiError, ApiResult};
+use crate::intake::body::{self, Bounds};
+use crate::intake::client_address::ClientAddress;
 use crate::model::Validate;
 use crate::state::AppState;
 

@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use crate::error::{ApiError, ApiResult};
+use crate::model::marketplace::ItemVersion;
 
 /// The `{id}` of a path.
 pub struct Id(pub Uuid);
@@ -24,13 +25,6 @@ pub struct Key(pub String);
 
 /// The `{owner}/{name}` of a path: an item of the marketplace.
 pub struct ItemName(pub String);
-
-/// The `{owner}/{name}/{version}` of a path: one version of such an item.
-pub struct ItemVersion {
-    /// With its owner.
-    pub name: String,
-    pub version: String,
-}
 
 /// A query string.
 pub struct UrlQuery<T>(pub T);

@@ -12,6 +12,8 @@ use url::Url;
 
 use crate::config::IssuerArgs;
 
+use crate::model::account::Visitor;
+
 /// What the person is asked for: reading addresses, nothing else.
 const SCOPE: &str = "user:email";
 
@@ -24,15 +26,6 @@ pub struct Github {
     authorize: Url,
     pages: HttpClient,
     api: HttpClient,
-}
-
-/// A person as GitHub knows them.
-pub struct Visitor {
-    /// Stays when name and address change.
-    pub id: String,
-    /// Primary and verified.
-    pub email: Option<String>,
-    pub profile: Value,
 }
 
 /// Why GitHub did not say who somebody is.

@@ -3,7 +3,6 @@
 //! `routes/auth/`.
 
 mod github;
-mod post;
 mod redirects;
 
 use anyhow::Context;
@@ -14,8 +13,7 @@ use url::Url;
 
 use crate::config::Config;
 use crate::console;
-pub use github::{Github, Visitor};
-pub use post::deliver_letters;
+pub use github::Github;
 use redirects::Redirects;
 
 /// What the endpoints share.
@@ -27,7 +25,7 @@ pub struct Issuer {
     /// None: nobody signs in with GitHub.
     pub github: Option<Github>,
     /// None: nobody gets a mail.
-    mailer: Option<Mailer>,
+    pub mailer: Option<Mailer>,
 }
 
 impl Issuer {
@@ -66,7 +64,7 @@ impl Issuer {
     }
 
     /// The letter with the link that `token` is for; after it, the person is to come to `place`.
-    fn mail(&self, letter: Letter, to: &str, token: &Secret, place: &Url) -> Mail {
+    pub fn mail(&self, letter: Letter, to: &str, token: &Secret, place: &Url) -> Mail {
         if !letter.opens_something() {
             return letter.write(to, place.as_str());
         }

@@ -38,3 +38,12 @@ pub struct User {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub new_email: Option<String>,
 }
+
+/// A person as GitHub knows them.
+pub struct Visitor {
+    /// Stays when name and address change.
+    pub id: String,
+    /// Primary and verified.
+    pub email: Option<String>,
+    pub profile: serde_json::Value,
+}

@@ -15,7 +15,7 @@ use super::service_account::AccountKey;
 use super::stop::AgentStop;
 use super::task::TaskStatus;
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 
 const NAME_MAX_CHARS: usize = 200;
 

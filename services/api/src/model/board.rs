@@ -11,7 +11,7 @@ use super::overview::TaskCount;
 use super::scalar::{Timestamp, Usd};
 use super::task::{TaskPriority, TaskStatus, Trust};
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 
 /// A change is made to at most so many tasks at once.
 const MOST_TASKS: usize = 200;

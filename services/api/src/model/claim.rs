@@ -13,7 +13,7 @@ use super::Validate;
 use super::scalar::Timestamp;
 use super::task::{TaskPriority, TaskStatus, Trust};
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::{StorableText, TaskJson};
+use crate::model::json::{StorableText, TaskJson};
 
 const MAX_TASKS: i32 = 100;
 const MAX_WAIT_SECONDS: u64 = 30;

@@ -10,7 +10,7 @@ use super::Validate;
 use super::label::Label;
 use super::scalar::Timestamp;
 use super::task::{TaskPriority, Trust};
-use crate::http::json::StorableText;
+use crate::model::json::StorableText;
 
 /// Feedback for a pull request: a comment, a review, a check status, or several of them.
 #[derive(Debug, Deserialize, ToSchema)]

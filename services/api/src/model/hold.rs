@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::scalar::Usd;
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::SmallJson;
+use crate::model::json::SmallJson;
 
 const MAX_TTL_SECONDS: u32 = 30 * 86_400;
 

@@ -10,7 +10,7 @@ use super::Validate;
 use super::scalar::Timestamp;
 use super::task::Trust;
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::SmallJson;
+use crate::model::json::SmallJson;
 
 /// A document.
 #[derive(Debug, Serialize, FromRow, ToSchema)]

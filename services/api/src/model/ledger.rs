@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::analytics::Day;
 use super::scalar::{Timestamp, Usd};
-use crate::http::service_name::ServiceRef;
+use crate::model::service::ServiceRef;
 
 /// A row of the ledger.
 #[derive(Debug, Serialize, FromRow, ToSchema)]

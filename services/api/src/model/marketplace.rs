@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::label::Label;
 use super::scalar::{Timestamp, Usd};
-use crate::http::json::{GivenJson, SmallJson};
+use crate::model::json::{GivenJson, SmallJson};
 
 /// What an item is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
@@ -209,3 +209,10 @@ impl Validate for NewItem {}
 impl Validate for NewItemStatus {}
 impl Validate for Yank {}
 impl Validate for Installation {}
+
+/// The `{owner}/{name}/{version}` of a path: one version of such an item.
+pub struct ItemVersion {
+    /// With its owner.
+    pub name: String,
+    pub version: String,
+}

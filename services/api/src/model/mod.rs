@@ -17,6 +17,7 @@ pub mod gateway;
 pub mod github;
 pub mod history;
 pub mod hold;
+pub mod json;
 pub mod knowledge;
 pub mod label;
 pub mod ledger;

@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::scalar::{Timestamp, Usd};
-use crate::http::service_name::ServiceRef;
+use crate::model::service::ServiceRef;
 
 /// How a model call ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]

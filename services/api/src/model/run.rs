@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::label::Label;
 use super::scalar::{Timestamp, Usd};
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 use crate::model::task::{TaskStatus, Trust};
 
 /// The status of a run.

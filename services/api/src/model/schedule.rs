@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::Validate;
 use super::scalar::Timestamp;
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 
 /// What to do if the previous run has not finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]

@@ -309,3 +309,7 @@ pub(super) fn default_thresholds() -> Vec<i32> {
 pub(super) fn yes() -> bool {
     true
 }
+
+/// A service's id or name. As an extractor: the `{id}` of a path.
+#[derive(Debug, Deserialize)]
+pub struct ServiceRef(pub String);

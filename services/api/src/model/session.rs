@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::Validate;
 use super::account::User;
-use crate::http::json::GivenJson;
+use crate::model::json::GivenJson;
 
 /// What a person keeps with the account. It travels in each access token.
 pub type UserMetadata = GivenJson<4096>;

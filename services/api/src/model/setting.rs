@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::Validate;
 use super::scalar::Timestamp;
-use crate::http::json::SmallJson;
+use crate::model::json::SmallJson;
 
 /// A setting.
 #[derive(Debug, Serialize, FromRow, ToSchema)]

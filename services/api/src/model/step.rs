@@ -14,7 +14,7 @@ use super::hold::Settlement;
 use super::scalar::{Timestamp, Usd};
 use super::task::{TaskStatus, Trust};
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::{GivenJson, SmallJson, StorableText, TaskJson};
+use crate::model::json::{GivenJson, SmallJson, StorableText, TaskJson};
 
 /// What a step gave.
 pub type StepJson = GivenJson<{ MAX_READABLE_BYTES }>;

@@ -11,7 +11,7 @@ use super::Validate;
 use super::label::Label;
 use super::scalar::{Timestamp, Usd, present};
 use crate::error::{ApiError, ApiResult};
-use crate::http::json::TaskJson;
+use crate::model::json::TaskJson;
 
 const TITLE_MAX_CHARS: usize = 500;
 const DESCRIPTION_MAX_BYTES: usize = 64 * 1024;

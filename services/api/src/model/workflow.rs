@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::published_schema;
 use super::scalar::{Timestamp, Usd};
-use crate::http::json::GivenJson;
+use crate::model::json::GivenJson;
 use crate::model::task::TaskPriority;
 
 /// A version of a workflow.

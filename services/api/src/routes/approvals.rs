@@ -9,10 +9,10 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
-use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::NoBody;
 use crate::model::approval::{
     Approval, ApprovalFilter, Decision, InboxFilter, InboxItem, NewApproval, Snooze, Snoozed, Use,
 };

@@ -16,8 +16,8 @@ use uuid::Uuid;
 use crate::broker_door::PresentedLogin;
 use crate::data;
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::{self, Bounds};
 use crate::http::url::Key;
+use crate::intake::body::{self, Bounds};
 use crate::model::broker::{Login, ResourceAccess, VirtualHostAccess, agent_named};
 use crate::state::AppState;
 

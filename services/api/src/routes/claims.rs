@@ -13,11 +13,11 @@ use uuid::Uuid;
 use crate::auth::Session;
 use crate::data;
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::{JsonBody, NoBody};
 use crate::http::change::Change;
 use crate::http::claim_key::ClaimKey;
 use crate::http::reply::Reply;
 use crate::http::url::Id;
+use crate::intake::body::{JsonBody, NoBody};
 use crate::model::claim::{
     ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, StatusChange,
     TaskRefusal, TaskRelease, TaskStanding,

@@ -11,15 +11,15 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::{JsonBody, NoBody};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::service_name::ServiceRef;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::{JsonBody, NoBody};
 use crate::model::gateway::{
     Catalog, CatalogFilter, GatewayAccess, GatewayAddress, GatewayTokenRequest, Model, ModelFilter,
     NewModel,
 };
+use crate::model::service::ServiceRef;
 use crate::openapi::Problems;
 use crate::state::AppState;
 

@@ -9,10 +9,10 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, Key, UrlQuery};
+use crate::intake::body::NoBody;
 use crate::model::github::{
     FeedbackTaken, GithubRule, NewGithubRule, PullRequest, PullRequestFeedback, Redelivery,
 };

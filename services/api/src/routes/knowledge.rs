@@ -14,10 +14,10 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::{JsonBody, NoBody};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::{JsonBody, NoBody};
 use crate::model::knowledge::{
     FoundKnowledge, KnowledgeDocument, KnowledgeFilter, KnowledgeSearch, KnowledgeText,
     NewKnowledge,

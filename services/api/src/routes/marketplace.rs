@@ -15,8 +15,9 @@ use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::url::{ItemName, ItemVersion, UrlQuery};
+use crate::http::url::{ItemName, UrlQuery};
 use crate::model::label::Label;
+use crate::model::marketplace::ItemVersion;
 use crate::model::marketplace::{
     CardQuery, Installation, Installed, Item, ItemFilter, ItemOrder, NewItem, NewItemStatus,
     VersionFilter, WholeItem, Yank,

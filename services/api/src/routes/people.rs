@@ -12,10 +12,10 @@ use crate::data;
 use crate::data::auth::links;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
-use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::NoBody;
 use crate::model::person::{
     GivenKeys, Invitation, InvitedPerson, Person, PersonFilter, PersonRole,
 };

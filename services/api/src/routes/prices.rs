@@ -11,9 +11,9 @@ use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::service_name::ServiceRef;
 use crate::http::url::{PriceId, UrlQuery};
 use crate::model::price::{NewServicePrice, PriceCorrection, PriceEnd, PriceFilter, ServicePrice};
+use crate::model::service::ServiceRef;
 use crate::openapi::Problems;
 use crate::state::AppState;
 

@@ -20,11 +20,11 @@ use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::data::sandboxes::SandboxUse;
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::JsonBody;
 use crate::http::change::Change;
 use crate::http::idempotency_key::idempotency_key;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::JsonBody;
 use crate::model::sandbox::{
     Archive, CommandOutcome, NewSandbox, Sandbox, SandboxCommand, SandboxEnd, SandboxExtension,
     SandboxFilter, SandboxLogQuery, SandboxPath, SandboxToken, SandboxTokenRequest, SandboxWait,

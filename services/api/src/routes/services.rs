@@ -14,8 +14,8 @@ use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
-use crate::http::service_name::ServiceRef;
 use crate::http::url::UrlQuery;
+use crate::model::service::ServiceRef;
 use crate::model::service::{
     BudgetIncrease, ChargeOutcome, Deferral, NewCharge, NewService, Service, ServiceChanges,
     ServiceFilter, ServiceStatus,

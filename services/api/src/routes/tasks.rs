@@ -11,11 +11,11 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
-use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::trace_context::Traceparent;
 use crate::http::url::{Id, UrlQuery};
+use crate::intake::body::NoBody;
 use crate::model::history::{HistoryQuery, TaskHistory};
 use crate::model::task::{
     Cancellation, NewTask, OutsideActs, Task, TaskChanges, TaskFilter, TrustReason,

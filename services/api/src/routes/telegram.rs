@@ -6,9 +6,9 @@ use utoipa_axum::routes;
 
 use crate::data;
 use crate::error::ApiResult;
-use crate::http::body::NoBody;
 use crate::http::change::Change;
 use crate::http::reply::Reply;
+use crate::intake::body::NoBody;
 use crate::model::telegram::LinkCode;
 use crate::openapi::Problems;
 use crate::state::AppState;

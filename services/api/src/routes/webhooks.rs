@@ -13,8 +13,8 @@ use utoipa_axum::routes;
 
 use crate::data;
 use crate::error::{ApiError, ApiResult};
-use crate::http::body::{self, Bounds};
-use crate::http::client_address::ClientAddress;
+use crate::intake::body::{self, Bounds};
+use crate::intake::client_address::ClientAddress;
 use crate::model::delivery::{DeliveryForm, DeliveryOutcome};
 use crate::openapi::Problems;
 use crate::state::AppState;

@@ -5,7 +5,7 @@ use devart_kit::secret::Secret;
 use sqlx::{FromRow, PgPool};
 
 use crate::error::{ApiError, ApiResult};
-use crate::issuer::Visitor;
+use crate::model::account::Visitor;
 
 /// What a browser wanted when it left.
 #[derive(FromRow)]

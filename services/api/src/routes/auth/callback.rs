@@ -14,8 +14,8 @@ use super::github::{browser_of, forget};
 use super::{refused, with_query};
 use crate::data::auth::github::{self, Trip};
 use crate::error::{ApiError, ApiResult};
-use crate::http::client_address::ClientAddress;
 use crate::http::url::UrlQuery;
+use crate::intake::client_address::ClientAddress;
 use crate::openapi::Problems;
 use crate::state::AppState;
 

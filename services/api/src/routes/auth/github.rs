@@ -12,8 +12,8 @@ use utoipa_axum::routes;
 use super::checked_challenge;
 use crate::data::auth::github::{self, Trip};
 use crate::error::{ApiError, ApiResult};
-use crate::http::client_address::ClientAddress;
 use crate::http::url::UrlQuery;
+use crate::intake::client_address::ClientAddress;
 use crate::openapi::Problems;
 use crate::state::AppState;
 

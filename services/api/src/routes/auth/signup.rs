@@ -11,16 +11,16 @@ use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::checked_challenge;
-use crate::auth::password::{self, Applicant};
 use crate::data::auth::accounts;
 use crate::data::auth::links::{self, NewUser};
 use crate::error::{ApiError, ApiResult};
-use crate::http::client_address::ClientAddress;
 use crate::http::sign_in_body::SignInBody;
 use crate::http::url::UrlQuery;
+use crate::intake::client_address::ClientAddress;
 use crate::model::account::User;
 use crate::model::session::{RedirectQuery, SignUpRequest, UserMetadata};
 use crate::openapi::Problems;
+use crate::password::{self, Applicant};
 use crate::state::AppState;
 
 pub fn router() -> OpenApiRouter<AppState> {

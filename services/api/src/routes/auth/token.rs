@@ -10,16 +10,16 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::{answer, presented, required};
-use crate::auth::password::{self, Applicant};
 use crate::data::auth::accounts;
 use crate::data::auth::links;
 use crate::data::auth::sessions::{self, Session};
 use crate::error::{ApiError, ApiResult};
-use crate::http::client_address::ClientAddress;
 use crate::http::sign_in_body::SignInBody;
 use crate::http::url::UrlQuery;
+use crate::intake::client_address::ClientAddress;
 use crate::model::session::{GrantType, SessionAnswer, SignIn, TokenQuery};
 use crate::openapi::Problems;
+use crate::password::{self, Applicant};
 use crate::state::AppState;
 
 pub fn router() -> OpenApiRouter<AppState> {

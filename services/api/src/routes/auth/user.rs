@@ -10,15 +10,15 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::auth::SignedIn;
-use crate::auth::password::{self, Applicant};
 use crate::data::auth::accounts::{self, Account, Changes};
 use crate::error::{ApiError, ApiResult};
-use crate::http::client_address::ClientAddress;
 use crate::http::sign_in_body::SignInBody;
 use crate::http::url::UrlQuery;
+use crate::intake::client_address::ClientAddress;
 use crate::model::account::User;
 use crate::model::session::{RedirectQuery, UserChanges};
 use crate::openapi::Problems;
+use crate::password::{self, Applicant};
 use crate::state::AppState;
 
 pub fn router() -> OpenApiRouter<AppState> {

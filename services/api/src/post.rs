@@ -15,8 +15,8 @@ use serde::de::IgnoredAny;
 use tokio_util::sync::CancellationToken;
 use url::Url;
 
-use super::Issuer;
 use crate::data::auth::links;
+use crate::issuer::Issuer;
 use crate::state::AppState;
 
 /// Before trying again what the database has refused.

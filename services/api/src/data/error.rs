@@ -7,7 +7,7 @@ use serde::Deserialize;
 use sqlx::error::DatabaseError;
 use sqlx::postgres::PgDatabaseError;
 
-use super::ApiError;
+use crate::error::ApiError;
 use crate::model::hold::DispatchOutcome;
 
 impl From<sqlx::Error> for ApiError {

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use axum::body::{Body, HttpBody};
 
-use super::body::Bounds;
-use super::body_room::BodyRoom;
-use super::client_address::ClientAddress;
+use crate::intake::body::Bounds;
+use crate::intake::body_room::BodyRoom;
+use crate::intake::client_address::ClientAddress;
 
 /// How long an address is known by a signed delivery.
 const KNOWN_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);

@@ -9,9 +9,9 @@ use axum::body::Body;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
-use super::body::{self, Bounds};
 use super::client_address::ClientAddress;
 use crate::error::{ApiError, ApiResult};
+use crate::intake::body::{self, Bounds};
 use crate::turns::{Turn, Turns};
 
 /// Of the room, one address has this part; what else comes from there waits for a turn.

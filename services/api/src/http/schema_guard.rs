@@ -1,0 +1,24 @@
+//! Refuses requests while the database's schema does not fit this program.
+
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use devart_kit::endpoint::is_probe;
+
+use crate::error::ApiResult;
+use crate::state::AppState;
+
+/// Middleware: probes pass always, everything else while the gate is open.
+///
+/// # Errors
+/// 503 with the reason.
+pub async fn guard(
+    State(state): State<AppState>,
+    request: Request,
+    next: Next,
+) -> ApiResult<Response> {
+    if !is_probe(request.uri().path()) {
+        state.schema.pass().await?;
+    }
+    Ok(next.run(request).await)
+}
