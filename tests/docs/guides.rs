@@ -1,15 +1,58 @@
 //! Each guide is followed from top to bottom, and prints what it says it will.
 
 use anyhow::Result;
+use devart_stack::ports;
+use serde_json::json;
 
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::budget::{charge, service};
+use crate::support::gateway::{Gateway, MockProvider, add_model};
 use crate::workflows::documents::{follow, follow_with};
+
+/// What `make up` writes to `.devart/env` about the admin.
+const LOGIN: &str = "ADMIN_EMAIL=admin@example.org ADMIN_PASSWORD=secret";
 
 fn assert_printed(printed: &str, expected: &[&str]) {
     for text in expected {
         assert!(printed.contains(text), "without {text}: {printed}");
     }
+}
+
+/// Follows a guide with a gateway and the model `mock`. Returns its output and the provider's calls.
+async fn follow_with_gateway(guide: &str) -> Result<(String, u64)> {
+    let db = Database::create().await?;
+    db.set("lease_seconds", json!(10)).await?;
+    add_model(&db.owner, "mock", json!({})).await?;
+    let provider = MockProvider::start(ports::any_free()?).await?;
+    let gateway = Gateway::start(&db, &provider.url).await?;
+    let variables = [("GATEWAY_URL", gateway.url.as_str())];
+    let api = Api::start_with(&db.authenticator_url(), &variables).await?;
+    let before = format!("export GATEWAY_URL={} {LOGIN}", gateway.url);
+    let printed = follow_with(&db, &api, guide, &before).await?;
+    Ok((printed, provider.served().calls))
+}
+
+#[tokio::test]
+async fn first_agent() -> Result<()> {
+    let guide = include_str!("../../docs/guides/first-agent.md");
+    let (printed, calls) = follow_with_gateway(guide).await?;
+    assert_printed(
+        &printed,
+        &["This is a mock reply", "the agent crashed", "2 | t "],
+    );
+    assert_eq!(printed.matches("looking it up").count(), 1, "{printed}");
+    assert_eq!(calls, 2, "one call for each task: {printed}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn gateway() -> Result<()> {
+    let guide = include_str!("../../docs/guides/gateway.md");
+    let (printed, calls) = follow_with_gateway(guide).await?;
+    assert_printed(&printed, &["This is a mock reply", "smart"]);
+    assert_eq!(calls, 1, "{printed}");
+    Ok(())
 }
 
 #[tokio::test]
@@ -45,8 +88,8 @@ async fn python() -> Result<()> {
 async fn costs() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
-    let service = crate::support::budget::service(&db.owner, "search", "10").await?;
-    crate::support::budget::charge(&db.owner, service, "1.25", None).await?;
+    let service = service(&db.owner, "search", "10").await?;
+    charge(&db.owner, service, "1.25", None).await?;
     let guide = include_str!("../../docs/guides/costs.md");
     assert_printed(&follow_with(&db, &api, guide, "").await?, &["1.250000"]);
     Ok(())
@@ -57,8 +100,7 @@ async fn console() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let guide = include_str!("../../docs/guides/console.md");
-    let login = "ADMIN_EMAIL=admin@example.org ADMIN_PASSWORD=secret";
-    let printed = follow_with(&db, &api, guide, login).await?;
+    let printed = follow_with(&db, &api, guide, LOGIN).await?;
     assert_printed(&printed, &[&api.url, "admin@example.org secret"]);
     Ok(())
 }
