@@ -10,11 +10,12 @@ use uuid::Uuid;
 use super::idempotency_key::{IdempotencyKey, Reservation};
 use super::nul;
 use super::reply::Reply;
-use super::service_name::{self, ServiceRef};
+use super::service_name;
 use crate::auth::Session;
 use crate::error::{ApiError, ApiResult};
 use crate::intake::body::{self, Bounds};
 use crate::model::Validate;
+use crate::model::service::ServiceRef;
 use crate::state::AppState;
 
 /// Who wants the change, its body, and the key under which it happens at most once.

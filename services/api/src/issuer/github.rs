@@ -7,7 +7,7 @@ use devart_kit::strong_secret::require_token;
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::json;
 use url::Url;
 
 use crate::config::IssuerArgs;
