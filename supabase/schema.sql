@@ -5265,7 +5265,7 @@ commit;
 -- ---- sql/incremental/0483_sealed_lease_tokens.sql ----
 
 begin;
--- Who sees a task does not learn the token of its lease (pg_devart/src/lease_token.rs).
+-- Who sees a task does not learn the token of its lease (pg_devart/src/tasks/lease_token.rs).
 
 set local role devart_owner;
 
@@ -5439,6 +5439,210 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0489_void_raises.sql', '257e2240c23e33fc23f6b8a5078116e8d31f6bf914901497051061cfc15b5bb1');
 commit;
 
+-- ---- sql/incremental/0500_step_result_text.sql ----
+
+begin;
+-- jsonb sorts the keys of objects, so a replayed step needs the text that its agent sent.
+
+set local role devart_owner;
+
+alter table devart.task_steps add column result_json json;
+comment on column devart.task_steps.result_json is
+    'The result with its keys in the order in which complete_step_json received them; else null.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0500_step_result_text.sql', '8c0611baae8dda77c3cfe254f931a49284ab0bfb25e4b005717dc06409ea360e');
+commit;
+
+-- ---- sql/incremental/0501_search_terms.sql ----
+
+begin;
+-- The search column is set by a trigger (505_search_terms.sql), so that its definition can change
+-- without a rewrite of the table and its vector index.
+
+set local role devart_owner;
+
+alter table devart.knowledge_base alter column search drop expression;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0501_search_terms.sql', '393e22fb7ab29e04ad36b20c8d014445688bd3909f39c7725b4ba81509bbfe73');
+commit;
+
+-- ---- sql/incremental/0502_short_ids.sql ----
+
+begin;
+-- Finds a task by the last 8 characters of its id. The index is on the table of titles, which is
+-- filled in batches, so that creating and claiming tasks costs no more.
+
+create index task_titles_short_id_idx on devart_private.task_titles (right(task_id::text, 8));
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0502_short_ids.sql', '80e55b43f6a84b2006c182f06dfacd4dd325521180b3799d3a0a6e25535819ae');
+commit;
+
+-- ---- sql/incremental/0530_total_budget.sql ----
+
+begin;
+-- A budget over all services.
+
+set local role devart_owner;
+
+alter type devart.budget_scope add value 'total';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0530_total_budget.sql', '5b62badf1e567b2f4e32b741cbbd6537d110ebbe92c443cef7c0976860173423');
+commit;
+
+-- ---- sql/incremental/0531_models.sql ----
+
+begin;
+-- Models that the gateway can call, the price catalog, and the gateway's login.
+
+do $$
+begin
+    -- Has no password until an operator sets one.
+    create role devart_gateway login noinherit;
+exception when duplicate_object or unique_violation then
+    -- Roles belong to the cluster: another database has created it already.
+    null;
+end
+$$;
+
+set local role devart_owner;
+
+create table devart.models (
+    id uuid primary key
+        constraint models_id_fkey references devart.service_registry (id) on delete cascade,
+    -- Only a name: URL and key are the gateway's configuration.
+    provider text not null
+        constraint models_provider_check check (provider ~ '^[a-z0-9][a-z0-9_]{0,63}$'),
+    upstream text not null
+        constraint models_upstream_check check (char_length(upstream) between 1 and 200),
+    -- Null: unknown.
+    max_output_tokens int
+        constraint models_max_output_tokens_check check (max_output_tokens > 0),
+    created_at timestamptz not null default now()
+);
+comment on table devart.models is 'Services that the gateway can call. The id is the service''s.';
+
+create table devart.model_catalog (
+    provider text not null,
+    model text not null,
+    max_output_tokens int,
+    -- US dollars per million tokens.
+    input_price numeric not null,
+    output_price numeric not null,
+    cached_input_price numeric,
+    cache_write_price numeric,
+    cache_write_1h_price numeric,
+    -- US dollars per thousand searches.
+    web_search_price numeric,
+    -- A call with more input tokens than this pays tier_prices: the five token prices, in order.
+    tier_tokens int,
+    tier_prices numeric[],
+    as_of date not null,
+    primary key (provider, model)
+);
+comment on table devart.model_catalog is 'List prices, which add_model copies. Replaced by upgrades.';
+
+alter table devart.service_prices add column above_total_input boolean not null default false;
+comment on column devart.service_prices.above_total_input is
+    'above_units is compared with all input tokens of the call, cached or not, instead of this unit.';
+
+alter table devart.holds add column for_gateway boolean not null default false;
+comment on column devart.holds.for_gateway is 'Held for a model call: the gateway settles it.';
+
+-- Usage without a price that an alert has been sent for.
+create table devart_private.unpriced_units (
+    service_id uuid not null
+        constraint unpriced_units_service_id_fkey references devart.models (id) on delete cascade,
+    unit text not null,
+    primary key (service_id, unit)
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0531_models.sql', 'e230f4098a98a6894a1b4e3d501585530ff7f85eb6d317c1b97a382293a06e96');
+commit;
+
+-- ---- sql/incremental/0532_model_calls.sql ----
+
+begin;
+-- The record of model calls, and their requests and responses.
+
+set local role devart_owner;
+
+create type devart.model_call_outcome as enum (
+    'running', 'succeeded', 'provider_error', 'interrupted', 'disconnected', 'lost', 'refused');
+
+create table devart.model_calls (
+    -- The id of the hold, for a call that was sent.
+    id uuid primary key default devart.uuid_v7(),
+    -- Not foreign keys, as in the ledger.
+    task_id uuid,
+    attempt int,
+    -- The task's retry_count: a response is not replayed after a reported failure.
+    retry_count int,
+    agent_id uuid not null,
+    service_id uuid not null,
+    model_asked text not null,
+    model_used text not null,
+    -- chat, responses, messages or embeddings.
+    route text not null,
+    streamed boolean not null,
+    -- Equal for identical requests. Only calls of tasks have one.
+    request_digest uuid,
+    outcome devart.model_call_outcome not null default 'running',
+    -- The call whose stored response was returned.
+    replay_of uuid,
+    replayed boolean not null default false,
+    -- Disjoint units, as in the ledger.
+    usage jsonb,
+    -- Part of usage.output_token.
+    reasoning_tokens bigint,
+    cost_usd numeric(18, 6),
+    -- The provider reported no usage.
+    estimated boolean not null default false,
+    -- Some usage has no price.
+    partly_priced boolean not null default false,
+    output_cap int,
+    -- The reply ended at a cap that the gateway had set or lowered.
+    cut_by_cap boolean not null default false,
+    status_code int,
+    error text,
+    first_byte_ms int,
+    duration_ms int,
+    created_at timestamptz not null default clock_timestamp()
+) with (fillfactor = 85);
+comment on table devart.model_calls is 'One row for each call through the gateway.';
+create index model_calls_task_idx on devart.model_calls (task_id, id) where task_id is not null;
+create index model_calls_agent_idx on devart.model_calls (agent_id, id);
+create index model_calls_service_idx on devart.model_calls (service_id, id);
+
+-- Parts of requests, each stored once per day and owner. A part points to the one before it, so a
+-- conversation is named by its last message and a longer one adds only what is new.
+create table devart_private.model_messages (
+    day date not null,
+    -- The task, or the agent for calls without one.
+    owner_id uuid not null,
+    -- Of the content and all parts before it.
+    digest uuid not null,
+    previous uuid,
+    -- JSON as the client wrote it.
+    content text not null,
+    primary key (day, owner_id, digest)
+);
+
+create table devart_private.model_bodies (
+    call_id uuid primary key
+        constraint model_bodies_call_id_fkey references devart.model_calls (id) on delete cascade,
+    day date not null,
+    -- The last part of two chains: the request's members other than its messages, and those.
+    members uuid,
+    messages uuid,
+    -- How many of the messages were stored already.
+    known_messages int not null,
+    -- In the route's non-streamed format.
+    response text
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0532_model_calls.sql', '39eddfb47ad1d2f7190c3c2b2af56059ac2be4a588d04e53eef638040e61216c');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -5540,7 +5744,7 @@ begin
     if devart.my_account_id() is null or p_area = 'people' then
         raise exception 'only % may do this', p_who using errcode = '42501';
     end if;
-    raise exception 'only % may do this, and their scripts with the scope %', p_who, p_area
+    raise exception 'only % may do this, and their service accounts with the scope %', p_who, p_area
         using errcode = '42501';
 end
 $$;
@@ -5648,7 +5852,8 @@ returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.keeps_accounts() then
-        raise exception 'Supabase Auth keeps the accounts: do this there' using errcode = 'P0002';
+        raise exception 'accounts are managed by Supabase Auth: make this change there'
+            using errcode = 'P0002';
     end if;
 end
 $$;
@@ -6176,7 +6381,7 @@ begin;
 --
 -- A letter is a row of the outbox from the moment that decides it, and has no secret: the token of
 -- its link is made when the API mails it (write_letter). What such a link is for is here before,
--- under a token that nobody has (docs/decisions/letters.md).
+-- under a token that nobody has (docs/design/authentication.md).
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
@@ -6830,134 +7035,150 @@ create or replace trigger settings_follow_default
     execute function devart_private.settings_follow_default();
 
 insert into devart_private.setting_defaults as d (key, value, description, schema) values
-    ('lease_seconds', '60', 'How long a claim lasts before it must be extended, in seconds.',
+    ('lease_seconds', '60',
+     'How long a lease lasts unless it is extended.',
      '{"type": "number", "unit": "seconds", "minimum": 5, "maximum": 86400}'),
-    ('max_rescues', '10', 'How often a task''s lease may expire before the task fails.',
+    ('max_rescues', '10',
+     'How many times a task''s lease may expire before the task fails.',
      '{"type": "integer", "unit": "times", "minimum": 1, "maximum": 1000}'),
-    ('max_tasks_in_hand', '1000', 'How many tasks an agent may have IN_PROGRESS.',
+    ('max_tasks_in_hand', '1000',
+     'The most tasks that one agent may have in progress.',
      '{"type": "integer", "unit": "tasks", "minimum": 1, "maximum": 1000000}'),
     ('max_tasks_waiting_per_agent', '1000',
-     'How many tasks that an agent left may wait at once: for a time, an event, their children, '
-     'people, money or a late retry.',
+     'The most tasks that one agent may leave waiting for a time, an event, children, an approval '
+     'or a late retry.',
      '{"type": "integer", "unit": "tasks", "minimum": 1, "maximum": 1000000}'),
     ('priority_aging_seconds', '3600',
-     'A waiting task counts one priority higher for each such time it has waited, in seconds.',
+     'A queued task gains one priority level each time it has waited this long.',
      '{"type": "number", "unit": "seconds", "minimum": 1, "maximum": 31536000}'),
     ('retry_base_seconds', '5',
-     'Delay before the first retry of a failed task, in seconds; doubles with each retry.',
+     'The delay before the first retry of a failed task. It doubles with each retry.',
      '{"type": "number", "unit": "seconds", "minimum": 0, "maximum": 86400}'),
-    ('retry_max_seconds', '3600', 'The longest delay before a retry, in seconds, without jitter.',
+    ('retry_max_seconds', '3600',
+     'The longest delay before a retry, excluding jitter.',
      '{"type": "number", "unit": "seconds", "minimum": 0, "maximum": 604800}'),
     ('max_defer_seconds', '86400',
-     'How long a service can be put off until its provider serves again, in seconds.',
+     'The longest time for which a rate-limited service can be deferred.',
      '{"type": "number", "unit": "seconds", "minimum": 1, "maximum": 31536000}'),
     ('max_agent_defer_seconds', '900',
-     'How long an agent can put a service off at once, in seconds; it may do so again.',
+     'The longest time for which an agent can defer a service in one request.',
      '{"type": "number", "unit": "seconds", "minimum": 1, "maximum": 31536000}'),
-    ('agent_offline_seconds', '90', 'An agent not heard of for so long is OFFLINE, in seconds.',
+    ('agent_offline_seconds', '90',
+     'An agent is OFFLINE after this long without a heartbeat.',
      '{"type": "number", "unit": "seconds", "minimum": 5, "maximum": 86400}'),
-    ('approval_quorum', '1', 'How many people must approve.',
+    ('approval_quorum', '1',
+     'The number of votes needed to approve a request.',
      '{"type": "integer", "unit": "people", "minimum": 1, "maximum": 20}'),
-    ('approval_expiry_seconds', '259200', 'How long an approval waits for votes, in seconds.',
+    ('approval_expiry_seconds', '259200',
+     'How long an approval request waits for votes.',
      '{"type": "number", "unit": "seconds", "minimum": 60, "maximum": 31536000}'),
     ('approval_reminder_seconds', '21600',
-     'People are reminded of approvals that wait for longer, once in that time, in seconds.',
+     'How often approvers are reminded of pending requests.',
      '{"type": "number", "unit": "seconds", "minimum": 60, "maximum": 31536000}'),
     ('self_approval', 'false',
-     'Whether people may approve what they asked for themselves. For who is alone: such a decision '
-     'is marked as one.',
+     'Whether users may approve their own requests. Turn it on if you work alone.',
      '{"type": "boolean"}'),
     ('outlier_detection_stddev', '2.0',
-     'Tasks are flagged that cost more than the mean of their kind plus so many standard '
-     'deviations.',
+     'A task is flagged if it costs this many standard deviations more than the mean of its kind.',
      '{"type": "number", "unit": "standard deviations", "minimum": 0.1, "maximum": 100}'),
     ('outlier_method', '"mean"',
-     'How it is told what a kind of task usually costs: mean (and standard deviation), or mad: the '
-     'median and the median absolute deviation, which outliers themselves do not move.',
+     'How usual costs are computed: mean (and standard deviation) or mad (median and median '
+     'absolute deviation).',
      '{"type": "string", "enum": ["mean", "mad"]}'),
     ('max_lanes', '1000',
-     'How many sets of required capabilities (lanes) there may be before callers cannot make more.',
+     'The most distinct sets of required capabilities (lanes).',
      '{"type": "integer", "unit": "lanes", "minimum": 1, "maximum": 100000}'),
     ('max_lanes_per_caller', '250',
-     'How many of the sets of required capabilities (lanes) there are one caller may have made.',
+     'The most distinct sets of required capabilities (lanes) that one caller may create.',
      '{"type": "integer", "unit": "lanes", "minimum": 1, "maximum": 100000}'),
     ('max_hold_seconds', '86400',
-     'How long money may be set aside at once, extensions and the time of a task included, in '
-     'seconds.',
+     'The longest time that a hold may last, including extensions.',
      '{"type": "number", "unit": "seconds", "minimum": 1, "maximum": 2592000}'),
     ('max_held_usd_per_agent', '1000000000',
-     'How much an agent may have set aside at once, over all services, in US dollars; 1000000000: '
-     'as much as there is. Less makes requests of one agent wait for each other.',
+     'The most that one agent may hold at once over all services. 1000000000 turns the cap off; a '
+     'lower value serializes each agent''s reservations.',
      '{"type": "number", "unit": "US dollars", "minimum": 0, "maximum": 1000000000}'),
-    ('max_held_percent', '90',
-     'How much of a service''s hard limit an agent may have set aside at once while others are in '
-     'service, in percent; 100: all of it.',
+    ('max_held_percent', '100',
+     'The share of a service''s hard limit that one agent may hold at once while other agents are '
+     'active. 100 turns the cap off.',
      '{"type": "number", "unit": "percent", "minimum": 1, "maximum": 100}'),
     ('retention_days_tasks', '90',
-     'Tasks that did not fail are deleted so many days after they ended, with their history; so '
-     'are runs of workflows.',
+     'How long finished tasks and runs are kept, with their history. Failed ones are not deleted.',
      '{"type": "integer", "unit": "days", "minimum": 1, "maximum": 36500}'),
     ('retention_days_charges', '400',
-     'The ledger has each charge for so many days, and as long as its task is there; then sums by '
-     'day.',
+     'How long single charges are kept before daily sums replace them. They last at least as long '
+     'as their task.',
      '{"type": "integer", "unit": "days", "minimum": 62, "maximum": 36500}'),
-    ('retention_days_vectors', '30',
-     'When a document is changed, the vectors of what it said before are kept for so many days, so '
-     'that a text that comes back is not paid again. Those of a deleted document go with it.',
+    ('record_model_bodies', 'true',
+     'Whether requests and responses of model calls are stored. Without them a task that is '
+     'attempted again pays for its calls again.',
+     '{"type": "boolean"}'),
+    ('retention_days_model_bodies', '30',
+     'Requests and responses of model calls are deleted after this many days. The calls themselves '
+     'are kept for retention_days_tasks.',
      '{"type": "integer", "unit": "days", "minimum": 1, "maximum": 36500}'),
-    ('sign_up_open', 'false', 'Whether anybody may make an account.', '{"type": "boolean"}'),
+    ('retention_days_vectors', '30',
+     'How long the embeddings of replaced text are kept, so that restoring it costs nothing.',
+     '{"type": "integer", "unit": "days", "minimum": 1, "maximum": 36500}'),
+    ('sign_up_open', 'false',
+     'Whether anyone may create an account without an invitation.',
+     '{"type": "boolean"}'),
     ('new_user_domains', '[]',
-     'Whoever has a confirmed address of one of these domains gets new_user_role by themselves.',
+     'New users with a confirmed email address in one of these domains get new_user_role.',
      '{"type": "array", "maxItems": 100, "items": {"type": "string",
        "pattern": "^[a-z0-9-]{1,63}([.][a-z0-9-]{1,63}){1,10}$"}}'),
-    ('new_user_role', '"viewer"', 'What people of new_user_domains may do.',
+    ('new_user_role', '"viewer"',
+     'The role of new users from new_user_domains.',
      '{"type": "string", "enum": ["viewer", "supervisor"]}'),
     ('session_idle_seconds', '2592000',
-     'A session that was not used for so long has ended, in seconds.',
+     'A session ends after this long without use.',
      '{"type": "number", "unit": "seconds", "minimum": 3600, "maximum": 31536000}'),
     ('marketplace_approval', 'false',
-     'Whether somebody else must approve what is published in the marketplace, before it can be '
-     'installed.',
+     'Whether a new marketplace version needs approval before it can be installed.',
      '{"type": "boolean"}'),
     ('outside_without_approval', '[]',
-     'What work from a repository may do outside for good without an approval: once, publish or '
-     'egress, as in "owner/name:publish".',
+     'Actions that tasks from a repository may take without approval, as in "owner/name:publish". '
+     'The actions are once, publish and egress.',
      '{"type": "array", "maxItems": 1000, "items": {"type": "string",
        "pattern": "^[A-Za-z0-9._-]{1,100}/[A-Za-z0-9._-]{1,100}:(once|publish|egress)$"}}'),
     ('sandbox_service', '""',
-     'The name of the service that pays for sandboxes, by its prices for cpu_second and gib_second '
-     '(of memory). Empty: they cost nothing.',
+     'The service that pays for sandboxes, by its prices for cpu_second and gib_second. If empty, '
+     'they are free.',
      '{"type": "string", "maxLength": 200}'),
     ('sandbox_image', '""',
-     'The image of sandboxes that ask for none. Empty: of this machine, its own programs; in a '
-     'cluster, none.',
+     'The default sandbox image. If empty, local sandboxes use this machine''s programs, and '
+     'Kubernetes has no default.',
      '{"type": "string", "maxLength": 500}'),
     ('sandbox_images', '[]',
-     'Of which images sandboxes may be made: names, in which * is anything. Empty: of any.',
+     'The allowed sandbox images, with * as a wildcard. If empty, all are allowed.',
      '{"type": "array", "maxItems": 1000, "items": {"type": "string",
        "pattern": "^[A-Za-z0-9._/:@+*-]{1,500}$"}}'),
     ('sandbox_digests', 'false',
-     'Whether images of sandboxes must be named by digest. Else names are looked up.',
+     'Whether sandbox images must be named by digest.',
      '{"type": "boolean"}'),
-    ('max_sandboxes', '200', 'How many sandboxes there may be at once.',
+    ('max_sandboxes', '200',
+     'The most sandboxes at once.',
      '{"type": "integer", "unit": "sandboxes", "minimum": 0, "maximum": 100000}'),
-    ('max_sandboxes_per_agent', '10', 'How many sandboxes one agent may have at once.',
+    ('max_sandboxes_per_agent', '10',
+     'The most sandboxes that one agent may have at once.',
      '{"type": "integer", "unit": "sandboxes", "minimum": 0, "maximum": 100000}'),
     ('sandbox_max_seconds', '86400',
-     'How far away the end of a sandbox may be, in seconds; it may be extended again.',
+     'How far in the future a sandbox''s end may be. It can be extended again later.',
      '{"type": "integer", "unit": "seconds", "minimum": 60, "maximum": 2592000}'),
     ('sandbox_idle_seconds', '900',
-     'A sandbox for no task ends when nobody used it and its agent was silent for so long, in '
-     'seconds.',
+     'A sandbox without a task ends after this long without use or a heartbeat from its agent.',
      '{"type": "integer", "unit": "seconds", "minimum": 60, "maximum": 2592000}'),
-    ('sandbox_max_cpu', '4', 'How many cores a sandbox may have.',
+    ('sandbox_max_cpu', '4',
+     'The most CPU cores per sandbox.',
      '{"type": "number", "unit": "cores", "minimum": 0.01, "maximum": 1024}'),
-    ('sandbox_max_memory_mib', '8192', 'How much memory a sandbox may have, in MiB.',
+    ('sandbox_max_memory_mib', '8192',
+     'The most memory per sandbox.',
      '{"type": "integer", "unit": "MiB", "minimum": 16, "maximum": 16777216}'),
-    ('sandbox_max_disk_mib', '20480', 'How much a sandbox may store, in MiB.',
+    ('sandbox_max_disk_mib', '20480',
+     'The most storage per sandbox.',
      '{"type": "integer", "unit": "MiB", "minimum": 1, "maximum": 16777216}'),
     ('outbox_topics', '[]',
-     'Topics that some sidecar delivers. Others write no rows, so that nothing piles up.',
+     'The outbox topics that a bridge delivers. Messages for other topics are not written.',
      '{"type": "array", "maxItems": 100, "items": {"type": "string",
        "pattern": "^[a-z][a-z0-9_]{0,30}[.][a-z][a-z0-9_.]{0,30}$"}}')
 on conflict (key) do update
@@ -7166,7 +7387,8 @@ begin
     perform devart_private.require_supervisor('people');
     -- The enum begins with who may do the most.
     if devart_private.is_api_caller() and devart.get_my_role() > p_role then
-        raise exception 'nobody manages an account above their own role' using errcode = '42501';
+        raise exception 'you cannot manage a service account whose role is higher than yours'
+            using errcode = '42501';
     end if;
 end
 $$;
@@ -7270,10 +7492,10 @@ begin
         perform devart_private.refuse_argument('role', 'must be given');
     elsif 'people' = any (v_scopes) then
         perform devart_private.refuse_argument(
-            'scopes', 'must be without people: what people decide, no script does');
+            'scopes', 'must not include people: that scope is for users, not service accounts');
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
-            'scopes', 'must be empty for a viewer, who changes nothing');
+            'scopes', 'must be empty for a viewer, which is a read-only role');
     end if;
     perform devart_private.check_length('name', create_service_account.name, 200);
     insert into devart.service_accounts as a (name, role, scopes, created_by)
@@ -7387,7 +7609,7 @@ begin
     perform devart_private.require_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
-            'user_id', 'names yourself: another admin can do this', '55000');
+            'user_id', 'names your own account: ask another admin to do this', '55000');
     end if;
 end
 $$;
@@ -7408,7 +7630,7 @@ begin
     where a.id = p_user_id;
     if not found then
         perform devart_private.refuse_argument(
-            'user_id', 'names nobody who has an account or is invited', 'P0002');
+            'user_id', 'names no user and no invitation', 'P0002');
     end if;
     return v_email;
 end
@@ -7460,7 +7682,8 @@ begin
     if not coalesce(
         invite_user.email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
     ) then
-        perform devart_private.refuse_argument('email', 'must be an address, as ada@example.org');
+        perform devart_private.refuse_argument(
+            'email', 'must be an email address, such as ada@example.org');
     elsif invite_user.role is null then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;
@@ -7549,7 +7772,7 @@ returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.my_user_id() is null or devart.get_my_role() is null then
-        raise exception 'only people who have a role may do this' using errcode = '42501';
+        raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     return devart.my_user_id();
 end
@@ -7820,7 +8043,7 @@ begin
         raise exception 'Idempotency-Key was used with another request' using errcode = '23505';
     end if;
     if not devart_private.may_still_ask(begin_idempotent.principal, v_kept.app_role) then
-        raise exception 'only who may ask gets the answer' using errcode = '42501';
+        raise exception 'you are not allowed to replay this response' using errcode = '42501';
     end if;
     if v_kept.app_role is null and exists (
         select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, hand jsonb)
@@ -8023,6 +8246,19 @@ begin
     end if;
     raise exception 'role % may not deliver the topic %', session_user, coalesce(p_topic, 'null')
         using errcode = '42501';
+end
+$$;
+
+-- Enables a topic for the bridge that delivers it. Each bridge calls this when it starts.
+-- Errors: 42501 another bridge's topic.
+create or replace function devart_private.register_topic(p_topic text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_bridge_of(p_topic);
+    if not devart_private.setting('outbox_topics') ? p_topic then
+        perform devart_private.enable_topic(p_topic);
+    end if;
 end
 $$;
 
@@ -8645,8 +8881,8 @@ commit;
 -- ---- sql/idempotent/205_trust.sql ----
 
 begin;
--- The trust of tasks (docs/access.md, "Work from outside"): what makes one external beside its
--- birth (pg_devart/src/tasks/trust.rs), what ends that, and what such a task may do outside.
+-- The trust of tasks (docs/operations/access.md, "Untrusted input"): what makes one external beside
+-- its birth (pg_devart/src/tasks/trust.rs), what ends that, and what such a task may do outside.
 
 -- Trust and repository of a task change by the functions here only, which run with the owner's
 -- rights; no UPDATE of anybody else's does it. Errors: 42501.
@@ -8655,7 +8891,7 @@ returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if current_user <> 'devart_owner' then
-        raise exception 'only devart.trust_task changes what a task is trusted with'
+        raise exception 'the trust of a task can be changed only with devart.trust_task'
             using errcode = '42501';
     end if;
     return new;
@@ -8916,7 +9152,7 @@ declare
     v_task devart.tasks;
 begin
     if not devart_private.sees_all() and not devart.is_my_task(acts_to_approve.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
     if not found then
@@ -8938,7 +9174,7 @@ commit;
 -- ---- sql/idempotent/210_lanes.sql ----
 
 begin;
--- Lanes: the sets of capabilities that tasks require (docs/decisions/lanes.md). One is made with
+-- Lanes: the sets of capabilities that tasks require (docs/design/claiming.md). One is made with
 -- its first task and goes when nobody has needed it for a day.
 
 -- Sessions keep the lanes (pg_devart/src/pg/cached.rs). When one was last needed is none of their
@@ -9004,12 +9240,13 @@ begin
                 or count(*) filter (where l.task_id = v_task_id) >= v_most / 4)
         from devart_private.lanes l where l.created_by = devart.my_id()) then
         perform devart_private.refuse_argument(
-            p_field, 'would be one more new set than the setting max_lanes_per_caller allows you');
+            p_field, 'would exceed your limit of distinct capability sets (the setting '
+                'max_lanes_per_caller)');
     end if;
     if (select count(*) from devart_private.lanes) >= devart_private.setting_number('max_lanes')
     then
         perform devart_private.refuse_argument(
-            p_field, 'would be one more set than the setting max_lanes allows');
+            p_field, 'would exceed the limit of distinct capability sets (the setting max_lanes)');
     end if;
 end
 $$;
@@ -9204,7 +9441,8 @@ declare
 begin
     -- Policies are asked only after this, and what is refused here would tell of the task.
     if not v_sees_all and coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
-        raise exception 'only who may see a task may depend on it' using errcode = '42501';
+        raise exception 'you cannot depend on a task that you do not have access to'
+            using errcode = '42501';
     end if;
     -- By id, as all who lock several. (What depends on others is younger, as a rule.)
     if new.task_id < new.depends_on then
@@ -10246,11 +10484,74 @@ begin
     end if;
     -- What the agent says is for its log: strangers may have written what it has read.
     perform devart_private.offer_later(decline_task.task_id, format(
-        case when decline_task.for_now then '%s cannot go on with it at the moment'
-            else '%s does not know what to do with it' end,
+        case when decline_task.for_now then '%s cannot continue it at the moment'
+            else '%s has no handler for it' end,
         (select a.name from devart.agents a where a.id = v_task.agent_id)));
     return query
     select t.status::text, t.run_at from devart.tasks t where t.id = decline_task.task_id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/239_short_ids.sql ----
+
+begin;
+-- Short ids: the last 8 characters of an id, which the console displays.
+
+-- The tasks with this short or full id; none for any other text.
+create or replace function devart_private.tasks_with_id(p_text text)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_id text := lower(btrim(p_text));
+    v_indexed_to uuid;
+begin
+    if v_id ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+        return array(select t.id from devart.tasks t where t.id = v_id::uuid);
+    elsif v_id ~ '^[0-9a-f]{8}$' then
+        select p.indexed_to into v_indexed_to from devart_private.task_title_progress p;
+        return array(
+            select s.task_id from devart_private.task_titles s
+            where right(s.task_id::text, 8) = v_id
+            union
+            select t.id from devart.tasks t
+            where t.id > v_indexed_to and right(t.id::text, 8) = v_id);
+    end if;
+    return '{}';
+end
+$$;
+
+-- Everything with this short id, for users and service accounts with a role. kind: task, run,
+-- approval, agent, service, sandbox or document. Errors: 22023 short_id.
+create or replace function devart.find_by_short_id(short_id text)
+returns table (kind text, id uuid) language plpgsql stable security definer rows 1
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_column
+declare
+    v_bytes bytea;
+begin
+    if short_id is null or short_id !~* '^[0-9a-f]{8}$' then
+        perform devart_private.refuse_argument(
+            'short_id', 'must be the last 8 hexadecimal characters of an id');
+    end if;
+    if not devart_private.sees_all() then
+        return;
+    end if;
+    v_bytes := decode(short_id, 'hex');
+    return query
+    select 'task', unnest(devart_private.tasks_with_id(short_id))
+    union all
+    select o.kind, o.id from (
+        select 'run' as kind, r.id from devart.workflow_runs r
+        union all select 'approval', a.id from devart.approvals a
+        union all select 'agent', a.id from devart.agents a
+        union all select 'service', s.id from devart.service_registry s
+        union all select 'sandbox', s.id from devart.agent_sandboxes s
+        union all select 'document', k.id from devart.knowledge_base k where k.chunk_of is null
+    ) o
+    where substr(uuid_send(o.id), 13) = v_bytes;
 end
 $$;
 reset role;
@@ -10463,13 +10764,44 @@ set search_path = pg_catalog, pg_temp as $$
         > devart_private.expected_rows('select from devart.tasks t where ' || p_condition)
 $$;
 
--- Its form without trust, beside which calls would be ambiguous.
-drop function if exists devart.find_tasks(
-    text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int);
+-- The condition that a task was created, finished or charged (p_event) from p_since up to, but not
+-- including, p_until. Null without a bound. Errors: 22023 an unknown event.
+create or replace function devart_private.task_time_condition(
+    p_event text, p_since timestamptz, p_until timestamptz
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_template text := case coalesce(p_event, 'created')
+        when 'created' then 't.created_at >= %s and t.created_at < %s'
+        when 'finished' then 't.finished_at >= %s and t.finished_at < %s'
+        when 'charged' then 'exists (
+            select from devart.charges c
+            where c.task_id = t.id and c.kind in (''settle'', ''overage'', ''adjustment'')
+              and c.created_at >= %s and c.created_at < %s)' end;
+begin
+    if v_template is null then
+        perform devart_private.refuse_argument('event', 'must be created, finished or charged');
+    end if;
+    return case when num_nonnulls(p_since, p_until) > 0 then format(
+        v_template, coalesce(quote_literal(to_json(p_since) #>> '{}'), '''-infinity'''),
+        coalesce(quote_literal(to_json(p_until) #>> '{}'), '''infinity''')) end;
+end
+$$;
+
+-- Earlier signatures, which would make calls ambiguous.
+drop function if exists
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust);
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
--- most max_rows (1 to 1000), of those before an id. q: words in the title. Operators see all.
--- Errors: 22023 max_rows out of range.
+-- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
+-- a task's short or full id. Operators see all.
+-- since, until: the range in which the task was created, finished or charged, as event says.
+-- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
     q text default null,
     status devart.task_status default null,
@@ -10479,7 +10811,10 @@ create or replace function devart.find_tasks(
     flagged boolean default null,
     before uuid default null,
     max_rows int default 50,
-    trust devart.task_trust default null
+    trust devart.task_trust default null,
+    since timestamptz default null,
+    until timestamptz default null,
+    event text default 'created'
 )
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_mergejoin = off
@@ -10493,6 +10828,7 @@ declare
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
         't.workflow_run_id = ' || quote_literal(find_tasks.workflow_run_id),
         't.trust = ' || quote_literal(find_tasks.trust),
+        devart_private.task_time_condition(find_tasks.event, find_tasks.since, find_tasks.until),
         case find_tasks.flagged when true then 't.is_flagged' when false then 'not t.is_flagged' end
     ], null);
     v_own text := '(t.agent_id = ' || quote_literal(v_me)
@@ -10548,8 +10884,14 @@ begin
         v_queries := array[devart_private.newest_tasks(
             v_condition, find_tasks.before, find_tasks.max_rows)];
     end if;
+    if find_tasks.q is not null and coalesce(v_me, v_only_task) is null then
+        v_queries := v_queries || array(
+            select devart_private.newest_tasks(
+                array_to_string(v_filters || format('t.id = %L', i), ' and '), find_tasks.before, 1)
+            from unnest(devart_private.tasks_with_id(find_tasks.q)) i);
+    end if;
     return query execute format(
-        'select f.id from (%s) f (id) order by f.id desc limit %s',
+        'select distinct f.id from (%s) f (id) order by f.id desc limit %s',
         array_to_string(v_queries, ' union all '), find_tasks.max_rows);
 end
 $$;
@@ -11170,7 +11512,7 @@ begin;
 --
 -- Lock order: devart.stops (EXCLUSIVE) before anything else. Whoever begins something takes its
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
--- (docs/decisions/stops.md).
+-- (docs/design/stops.md).
 
 -- Whoever changes stops by hand waits as the functions below do.
 create or replace function devart_private.stops_before_change()
@@ -11463,7 +11805,8 @@ begin
     if found then
         perform devart_private.refuse_argument(
             'lease_token',
-            format('is of a task whose step %s still runs: finish that before the task waits',
+            format('belongs to a task whose step %s is still running: finish it before '
+                'the task waits',
                    v_key),
             '55000');
     end if;
@@ -11546,7 +11889,7 @@ begin
     select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
         perform devart_private.refuse_argument('lease_token', format(
-            'is of an agent that left %s tasks which still wait: no more are allowed to one (the '
+            'belongs to an agent that already has %s waiting tasks, which is the limit (the '
             'setting max_tasks_waiting_per_agent)',
             devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
     end if;
@@ -11691,6 +12034,35 @@ set max_parallel_workers_per_gather = 0 as $$
     update devart.task_steps s set trust = 'external', repository = r.repository
     from devart_private.reached_from_outside(array[p_task_id], p_agent_id) r
     where s.task_id = p_task_id and s.key = p_key and r.task_ids is not null
+$$;
+
+-- complete_step for a result whose key order matters: the text is also stored, in
+-- task_steps.result_json, and a replay over HTTP returns it. As in complete_step, the first result
+-- stays. Errors: those of complete_step.
+create or replace function devart.complete_step_json(
+    task_id uuid, lease_token uuid, key text, result json default null, hold_id uuid default null,
+    usage jsonb default null, amount_usd numeric default null
+)
+returns table (status text, lease_expires_at timestamptz, settlement jsonb)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_result jsonb := result::jsonb;
+begin
+    -- complete_step checks the caller, the lease and the size of the parsed result.
+    return query select * from devart.complete_step(
+        task_id, lease_token, key, v_result, hold_id, usage, amount_usd);
+    if octet_length(result::text) > 4 * 1048576 then
+        perform devart_private.refuse_argument('result', 'must not be longer than 4 MiB as text');
+    end if;
+    if result::text <> v_result::text then
+        update devart.task_steps s set result_json = result
+        where s.task_id = task_id and s.key = key and s.result_json is null
+          and s.result = v_result;
+    end if;
+end
 $$;
 
 -- What was made of a task's old content is no answer to the new one. A step for once stays: it has
@@ -12267,6 +12639,17 @@ commit;
 begin;
 -- Why a task is not done: what it waits for, since when, until when, and who can move it on.
 
+-- The line of an error that says what happened. That is the first line, unless the error is a bare
+-- Python traceback, which ends with the exception.
+create or replace function devart_private.error_summary(p_error text)
+returns text language sql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select left(btrim(split_part(
+        e.error, e'\n', case when e.error ^@ 'Traceback (most recent call last)' then -1 else 1 end
+    ), e' \r'), 1000)
+    from btrim(p_error, e' \r\n') e (error)
+$$;
+
 -- Whether the caller may read the task.
 create or replace function devart_private.may_see_task(p_task_id uuid)
 returns boolean language plpgsql stable
@@ -12382,16 +12765,16 @@ begin
                        else devart_private.movers('agent', v_agents) end,
         'why', case
             when v_are_paused then
-                'It is in the queue, and each agent that could take it is paused.'
+                'Queued, but every agent that could claim it is paused.'
             when v_again is not null then format(
-                'It is in the queue. Each agent that could take it has given it back, and is '
-                'offered it again at %s.', devart_private.minute(v_again))
+                'Queued, but every agent that could claim it has declined it. It will be offered '
+                'again at %s.', devart_private.minute(v_again))
             when not v_are_paused then
-                'It is in the queue, and goes to the next agent that is free.'
+                'Queued for the next available agent.'
             when p_task.required_capabilities = '{}' then
-                'It is in the queue, and no agent is there to take it.'
+                'Queued, but no agent is online.'
             else format(
-                'It is in the queue, and no agent is there that has the capabilities %s.',
+                'Queued, but no online agent has the required capabilities: %s.',
                 array_to_string(p_task.required_capabilities, ', ')) end,
         'starved_since', case when v_are_paused is null then greatest(
             p_task.ready_at,
@@ -12414,12 +12797,13 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', p_task.ready_at, 'movers', devart_private.movers('task', coalesce(o.tasks, '[]')),
-        'why', format('It waits for %s that must be done before%s.%s',
+        'why', format('Waiting for %s to finish%s.%s',
             case p_task.open_dependencies when 1 then 'a task'
                  else p_task.open_dependencies || ' tasks' end,
             coalesce(', of which ' || nullif(o.failed, 0) || ' failed and can be retried', ''),
             case when devart_private.waits_for_itself(p_task.id)
-                then ' That waits for it in turn: for its children.' end))
+                then ' This is a deadlock: a dependency is waiting for this task as one of its '
+                    'children.' end))
     from (
         select jsonb_agg(jsonb_build_object('id', p.id, 'name', p.title, 'status', p.status))
                    filter (where p.place <= 10) as tasks,
@@ -12441,11 +12825,11 @@ set search_path = pg_catalog, pg_temp as $$
         'since', p_task.ready_at, 'until', p_task.run_at, 'movers', '[{"kind": "time"}]'::jsonb,
         'why', case
             when s.deferred_until > now() then format(
-                'Its service %s is put off until %s.', s.name,
+                'Its service %s is rate-limited until %s.', s.name,
                 devart_private.minute(s.deferred_until))
             when p_task.retry_count > 0 then format(
-                'It failed, and is tried again at %s.', devart_private.minute(p_task.run_at))
-            else format('It is to begin at %s.', devart_private.minute(p_task.run_at)) end)
+                'The last attempt failed. Next retry at %s.', devart_private.minute(p_task.run_at))
+            else format('Scheduled to start at %s.', devart_private.minute(p_task.run_at)) end)
     from (select) o left join devart.service_registry s on s.id = p_task.service_id
 $$;
 
@@ -12458,15 +12842,16 @@ set search_path = pg_catalog, pg_temp as $$
             when a.subject = 'budget' then '[{"kind": "money"}]' else '[]' end::jsonb,
         'approval_id', a.id,
         'why', case
-            when a.id is null then 'People must decide about it.'
+            when a.id is null then 'Waiting for approval.'
             when a.subject = 'budget' then format(
-                'Its money was refused: %s. It goes on when there is money, or people approve.',
+                'Waiting for budget: %s. It continues when budget is available or an increase '
+                'is approved.',
                 left(a.detail ->> 'reason', 1000))
             when a.subject = 'step' then format(
-                'People must decide about its step %s: %s', a.detail ->> 'step',
+                'Waiting for approval of step %s: %s', a.detail ->> 'step',
                 a.detail ->> 'question')
             else format(
-                'People must approve it: %s of %s votes%s.',
+                'Waiting for approval: %s of %s votes%s.',
                 (select count(*) from devart.approval_votes v
                  where v.approval_id = a.id and v.approve),
                 a.quorum, coalesce(', until ' || devart_private.minute(a.expires_at), '')) end)
@@ -12485,8 +12870,8 @@ set search_path = pg_catalog, pg_temp as $$
         'movers', devart_private.movers('agent', jsonb_build_array(
             jsonb_build_object('id', a.id, 'name', a.name))),
         'why', format(
-            'The agent %s works on it, in attempt %s%s.', a.name, p_task.attempt,
-            (select format(', at its step %s', s.key) from devart.task_steps s
+            'Agent %s is running it, attempt %s%s.', a.name, p_task.attempt,
+            (select format(', step %s', s.key) from devart.task_steps s
              where s.task_id = p_task.id and s.status = 'RUNNING' and s.attempt = p_task.attempt
              order by s.started_at desc limit 1)))
     from (select) o left join devart.agents a on a.id = p_task.agent_id
@@ -12509,11 +12894,12 @@ set search_path = pg_catalog, pg_temp as $$
                       order by t.id limit 10) c))
             else '[]' end || '[{"kind": "time"}]',
         'why', format(case w.kind
-            when 'event' then 'It waits for the event %1$s%2$s, until %3$s.'
-            when 'children' then 'It waits for its children, until %3$s.' || case
+            when 'event' then 'Waiting for the event %1$s%2$s, until %3$s.'
+            when 'children' then 'Waiting for its child tasks, until %3$s.' || case
                 when devart_private.waits_for_itself(p_task.id)
-                    then ' One of them waits for it, so that neither goes on before.' else '' end
-            else 'It sleeps until %3$s.' end,
+                    then ' One of them depends on this task, so neither can continue before '
+                        'then.' else '' end
+            else 'Sleeping until %3$s.' end,
             w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
@@ -12527,13 +12913,14 @@ set search_path = pg_catalog, pg_temp as $$
             then '[{"kind": "people"}]' else '[]' end::jsonb,
         'why', case p_task.status
             when 'DONE' then 'It is done.'
-            when 'SKIPPED' then format('It was skipped%s.', ': ' || left(p_task.last_error, 1000))
+            when 'SKIPPED' then format(
+                'It was skipped%s.', ': ' || devart_private.error_summary(p_task.last_error))
             when 'FAILED' then format(
-                'It failed for good: %s. People can retry it.',
-                rtrim(left(p_task.last_error, 1000), '.'))
+                'It failed permanently: %s. You can retry it.',
+                rtrim(devart_private.error_summary(p_task.last_error), '.'))
             else format(
-                'It was cancelled%s. People can retry it.',
-                ': ' || rtrim(left(p_task.last_error, 1000), '.')) end)
+                'It was cancelled%s. You can retry it.',
+                ': ' || rtrim(devart_private.error_summary(p_task.last_error), '.')) end)
 $$;
 
 -- Says of a task why it is not done, for whoever sees it: why, a sentence; status; since and until;
@@ -12551,7 +12938,7 @@ declare
     v_why jsonb;
 begin
     if not devart_private.may_see_task(why.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     select t.* into v_task from devart.tasks t where t.id = why.task_id;
     if not found then
@@ -12645,18 +13032,18 @@ begin;
 create or replace function devart_private.overdue_tasks()
 returns table (task_id uuid, since timestamptz, problem text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select t.id, t.lease_expires_at, 'its lease ended, and nobody took it back'
+    select t.id, t.lease_expires_at, 'its lease expired, but it was not requeued'
     from devart.tasks t
     where t.status = 'IN_PROGRESS' and t.lease_expires_at < now() - interval '5 minutes'
     union all
-    select t.id, t.run_at, 'its time came, and it did not begin'
+    select t.id, t.run_at, 'its scheduled time passed, but it was not queued'
     from devart.tasks t
     where t.status = 'SCHEDULED' and t.run_at < now() - interval '5 minutes'
     union all
-    select w.task_id, w.expires_at, 'its wait ended, and nobody woke it'
+    select w.task_id, w.expires_at, 'its wait ended, but it was not resumed'
     from devart.task_waits w where w.expires_at < now() - interval '5 minutes'
     union all
-    select t.id, a.expires_at, 'nobody decided in time, and it was not told'
+    select t.id, a.expires_at, 'its approval request expired, but it is still waiting'
     from devart.approvals a join devart.tasks t on t.id = a.subject_id
     where a.status = 'PENDING' and a.expires_at < now() - interval '5 minutes'
       and t.status = 'AWAITING_APPROVAL'
@@ -12682,7 +13069,7 @@ set search_path = pg_catalog, pg_temp
 set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 begin
     return query
-    select t.id, t.ready_at, 'it waits for other tasks, and none of them is open'
+    select t.id, t.ready_at, 'it is blocked, but has no unfinished dependency'
     from devart.tasks t
     where t.status = 'BLOCKED' and t.ready_at < now() - interval '5 minutes'
       and not exists (
@@ -12691,7 +13078,7 @@ begin
       and (t.template_id is null or (t.workflow_run_id, t.template_id) not in (
           select i.run_id, i.template_id from devart_private.templates_in_turn() i))
     union all
-    select t.id, t.ready_at, 'it waits for people, who are not asked anything'
+    select t.id, t.ready_at, 'it is awaiting approval, but has no pending request'
     from devart.tasks t
     where t.status = 'AWAITING_APPROVAL'
       and not exists (
@@ -12699,18 +13086,18 @@ begin
       and not exists (select from devart_private.budget_waits w where w.task_id = t.id)
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
-    select t.id, t.ready_at, 'it waits for nothing'
+    select t.id, t.ready_at, 'it is waiting, but has no event, timer or child to wait for'
     from devart.tasks t
     where t.status = 'WAITING'
       and not exists (select from devart.task_waits w where w.task_id = t.id)
     union all
-    select w.task_id, w.waiting_since, 'it waits for its children, of which one waits for it'
+    select w.task_id, w.waiting_since, 'it is waiting for a child task that depends on it'
     from devart.task_waits w
     where w.kind = 'children'
       and exists (select from devart.task_dependencies d where d.depends_on = w.task_id)
       and devart_private.waits_for_itself(w.task_id)
     union all
-    select t.id, t.ready_at, 'its place in the queue is gone'
+    select t.id, t.ready_at, 'its queue (lane) no longer exists'
     from devart_private.lanes_with_waiting_tasks() q
     join devart.tasks t on t.lane_id = q and t.status = 'TODO'
     where not exists (select from devart_private.lanes l where l.id = q);
@@ -12877,7 +13264,8 @@ begin
         v_depth := v_depth + 1;
         if v_next = new.id or v_depth > 5 then
             perform devart_private.refuse_argument(
-                'substitute_service_id', 'must lead to at most five others and never back');
+                'substitute_service_id', 'must form a chain of at most five fallbacks, '
+                'without a cycle');
         end if;
         select s.substitute_service_id into v_next from devart.service_registry s
         where s.id = v_next;
@@ -13497,10 +13885,24 @@ select devart_private.begin_task_lines(array(
     select t.id from devart.tasks t where t.parent_task_id is not null))
 where not exists (select from devart_private.task_lines);
 
+-- There is one total budget: its scope_id is the nil UUID, whatever was given.
+create or replace function devart_private.budgets_name_total()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.scope_id := '00000000-0000-0000-0000-000000000000';
+    return new;
+end
+$$;
+create or replace trigger budgets_before_total before insert or update of scope, scope_id
+    on devart.budgets
+    for each row when (new.scope = 'total') execute function devart_private.budgets_name_total();
+
 -- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
 -- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
 -- a limit by creating children. An agent that names no task works on those that it has in hand: the
--- budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+-- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
+-- always applies.
 create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -13524,6 +13926,7 @@ begin
         ),
         scopes (scope, scope_id) as (
             select 'agent'::devart.budget_scope, p_agent_id
+            union select 'total', '00000000-0000-0000-0000-000000000000'
             union select 'task', p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
@@ -13796,6 +14199,7 @@ begin
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
            h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
     from devart.holds h where h.id = any (p_ids);
+    perform devart_private.lose_model_calls(p_ids);
     perform devart_private.tell_of_windows(array(
         select distinct u from devart.holds h, unnest(h.window_id || h.budget_window_ids) u
         where h.id = any (p_ids) and h.amount_usd > 0), p_ids);
@@ -14058,7 +14462,8 @@ $$;
 -- The hold of a task that left its worker is over at once; expire_holds, and for whoever needs its
 -- money reserve_charge, do what follows. Not done here: a completion would have to lock the
 -- service's row, which others charge. What somebody has locked is left to them, since the caller
--- may have services locked: it is being settled, or ends in its time.
+-- may have services locked: it is being settled, or ends in its time. A model call outlives its
+-- worker: the gateway settles it.
 create or replace function devart_private.end_holds_of_task(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -14068,6 +14473,7 @@ begin
     where h.id = any (array(
         select o.id from devart.holds o
         where o.task_id = p_task_id and o.status = 'HELD' and o.expires_at > clock_timestamp()
+          and not o.for_gateway
         for no key update skip locked));
 end
 $$;
@@ -14132,7 +14538,7 @@ begin
           and b.hard_limit and b.id <> all (p_hold.budget_ids)
     ) then
         code := 'reserve_anew';
-        reason := 'a limit applies that the hold does not count in: reserve again';
+        reason := 'a limit now applies that the hold was not counted against: reserve again';
     end if;
 end
 $$;
@@ -14218,10 +14624,11 @@ begin
         reason := 'a hold must be less than a trillion dollars';
     elsif p_more > greatest(room, 0) and v_is_share then
         code := 'too_much_held';
-        reason := 'the agent has too much set aside already';
+        reason := 'the agent has too much reserved already';
     elsif p_more > greatest(room, 0) then
         code := 'budget_exceeded';
         reason := case scope when 'service' then 'budget exceeded'
+                  when 'total' then 'total budget exceeded'
                   else format('budget of the %s exceeded', scope) end;
     end if;
 end
@@ -14296,7 +14703,7 @@ begin
     end if;
     if not v_is_alive then
         code := 'hold_over';
-        reason := 'the hold is over: reserve again';
+        reason := 'the hold has ended: reserve again';
         remaining_usd := devart_private.money_left(
             v_hold.service_id, v_hold.agent_id, v_hold.task_id);
         return;
@@ -14372,15 +14779,19 @@ end
 $$;
 
 drop function if exists devart_private.keep_prices_of_holds(uuid, text);
+drop function if exists devart_private.price_json(numeric, numeric, numeric);
 
 -- What one of a unit costs, as devart_core::price::Prices reads it. No search_path of its own, so
 -- that it becomes part of the statements that call it, of which one is part of each reservation.
 create or replace function devart_private.price_json(
-    p_usd numeric, p_above_units numeric, p_usd_above numeric
+    p_usd numeric, p_above_units numeric, p_usd_above numeric, p_total_input boolean
 )
 returns jsonb language sql stable as $$
     select case
         when p_above_units is null then pg_catalog.to_jsonb(p_usd)
+        when p_total_input then pg_catalog.jsonb_build_object(
+            'usd', p_usd, 'above_units', p_above_units, 'usd_above', p_usd_above,
+            'total_input', true)
         else pg_catalog.jsonb_build_object(
             'usd', p_usd, 'above_units', p_above_units, 'usd_above', p_usd_above)
     end
@@ -14398,7 +14809,8 @@ begin
         price_id, service_id, unit, price, effective_from, effective_to, known_from, known_until
     ) values (
         old.id, old.service_id, old.unit,
-        devart_private.price_json(old.usd_per_unit, old.above_units, old.usd_per_unit_above),
+        devart_private.price_json(
+            old.usd_per_unit, old.above_units, old.usd_per_unit_above, old.above_total_input),
         old.effective_from, old.effective_to,
         coalesce(
             (select max(p.known_until) from devart_private.past_prices p
@@ -14416,7 +14828,8 @@ create or replace trigger service_prices_after_change
 -- Sets what a unit of a service costs from effective_from (US dollars, at most twelve decimals;
 -- null: now) until further notice. Holds that are already made keep the price that they were made
 -- with. above_units, usd_per_unit_above: in a call (one hold or settlement) that uses more than so
--- many, each of them costs that, which is not less; both or neither.
+-- many, each of them costs that, which is not less; both or neither. For a model, above_units is
+-- compared with the call's total input tokens, as providers do.
 -- Errors: P0002 no such service, 22023 effective_from is no sensible time or not after the price
 -- before it, unit or price is missing, or a price or threshold is no sensible number, one of the
 -- two is missing or not dearer, 23514 the unit's name, 42501 not an admin.
@@ -14459,11 +14872,12 @@ begin
       and coalesce(p.effective_to > v_from, true);
     insert into devart.service_prices as p (
         service_id, unit, usd_per_unit, effective_from, created_by, above_units,
-        usd_per_unit_above
+        usd_per_unit_above, above_total_input
     ) values (
         set_service_price.service_id, set_service_price.unit, set_service_price.usd_per_unit,
         v_from, devart.my_id(), set_service_price.above_units,
-        set_service_price.usd_per_unit_above
+        set_service_price.usd_per_unit_above,
+        exists (select from devart.models m where m.id = set_service_price.service_id)
     )
     returning p.* into v_price;
     return v_price;
@@ -15741,6 +16155,46 @@ commit;
 begin;
 -- The gate of an agent that works on a task: a refusal makes the task wait for budget.
 
+-- Makes a locked task wait after its reservation was refused, as dispatch_task describes.
+-- Returns the refusal, with task_status and approval_id if the task has left its agent.
+create or replace function devart_private.wait_for_budget(
+    p_task_id uuid, p_agent_id uuid, p_service_id uuid, p_usage jsonb, p_refusal jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_note text;
+begin
+    if p_refusal ->> 'code' in (
+           'price_unknown', 'no_estimate', 'stopped', 'paused', 'service_deferred')
+       or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent' then
+        return p_refusal;
+    end if;
+    v_note := devart_private.note_on_call(
+        p_task_id, p_service_id, (p_refusal ->> 'needed_usd')::numeric);
+    if v_note is not null then
+        return p_refusal || jsonb_build_object('reason', format(
+            '%s; an approver sent it back: %s', p_refusal ->> 'reason', v_note));
+    end if;
+    if not devart_private.may_leave_another(p_agent_id) then
+        perform devart_private.offer_later(p_task_id, format(
+            'is over budget (%s), and its agent has reached its limit of waiting tasks',
+            p_refusal ->> 'reason'));
+        return p_refusal || jsonb_build_object('task_status', (
+            select t.status from devart.tasks t where t.id = p_task_id));
+    end if;
+    -- People are asked for all of it again.
+    perform devart_private.release_grants(p_task_id);
+    return p_refusal || jsonb_build_object(
+        'task_status', 'AWAITING_APPROVAL',
+        'approval_id', devart_private.park_task(
+            p_task_id, p_agent_id,
+            p_refusal || jsonb_strip_nulls(jsonb_build_object(
+                'service_id', p_service_id, 'usage', p_usage)),
+            false));
+end
+$$;
+
 -- The gate before a call that costs money: reserves as reserve_charge does and answers the same.
 -- When a task's reserve is refused, the task becomes AWAITING_APPROVAL, with an approval of subject
 -- budget, instead of failing; the answer then has task_status and approval_id, and the caller's
@@ -15772,7 +16226,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_answer jsonb;
     v_agent_id uuid;
-    v_note text;
 begin
     select t.agent_id into v_agent_id from devart.tasks t
     where t.id = dispatch_task.task_id for no key update;
@@ -15781,33 +16234,11 @@ begin
         dispatch_task.task_id, dispatch_task.lease_token, dispatch_task.idempotency_key,
         dispatch_task.ttl, dispatch_task.dispatched);
     if (v_answer ->> 'admitted')::boolean or dispatch_task.task_id is null or not dispatch_task.ask
-       or v_answer ->> 'code' in (
-           'price_unknown', 'no_estimate', 'stopped', 'paused', 'service_deferred')
-       or v_answer ->> 'code' = 'too_much_held' and v_answer ->> 'scope' = 'agent' then
+    then
         return v_answer;
     end if;
-    v_note := devart_private.note_on_call(
-        dispatch_task.task_id, dispatch_task.service_id, (v_answer ->> 'needed_usd')::numeric);
-    if v_note is not null then
-        return v_answer || jsonb_build_object('reason', format(
-            '%s; people were asked and sent it back: %s', v_answer ->> 'reason', v_note));
-    end if;
-    if not devart_private.may_leave_another(v_agent_id) then
-        perform devart_private.offer_later(dispatch_task.task_id, format(
-            'finds no money (%s), and its agent left as many tasks to wait as it may',
-            v_answer ->> 'reason'));
-        return v_answer || jsonb_build_object('task_status', (
-            select t.status from devart.tasks t where t.id = dispatch_task.task_id));
-    end if;
-    -- People are asked for all of it again.
-    perform devart_private.release_grants(dispatch_task.task_id);
-    return v_answer || jsonb_build_object(
-        'task_status', 'AWAITING_APPROVAL',
-        'approval_id', devart_private.park_task(
-            dispatch_task.task_id, v_agent_id,
-            v_answer || jsonb_strip_nulls(jsonb_build_object(
-                'service_id', dispatch_task.service_id, 'usage', dispatch_task.usage)),
-            false));
+    return devart_private.wait_for_budget(
+        dispatch_task.task_id, v_agent_id, dispatch_task.service_id, dispatch_task.usage, v_answer);
 end
 $$;
 
@@ -16250,6 +16681,2305 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/380_models.sql ----
+
+begin;
+-- Models: services with a provider and an upstream name, which the gateway can call.
+
+create or replace trigger models_audit after insert or update or delete on devart.models
+    for each row execute function devart_private.audit();
+
+-- Prices are US dollars per million tokens.
+create or replace view devart.model_status with (security_invoker = true) as
+select
+    m.id, s.name, m.provider, m.upstream, m.max_output_tokens, s.status, s.budget_usd, s.period,
+    s.spent_usd, s.held_usd, f.name as fallback, p.input_price, p.output_price,
+    p.cached_input_price, p.cache_write_price, m.created_at
+from devart.models m
+join devart.service_registry s on s.id = m.id
+left join devart.service_registry f on f.id = s.substitute_service_id
+cross join lateral (
+    select
+        max(n.price) filter (where n.unit = 'input_token') as input_price,
+        max(n.price) filter (where n.unit = 'output_token') as output_price,
+        max(n.price) filter (where n.unit = 'cached_input_token') as cached_input_price,
+        max(n.price) filter (where n.unit = 'cache_write_token') as cache_write_price
+    from (
+        select c.unit, trim_scale(c.usd_per_unit * 1e6) as price from devart.service_prices c
+        where c.service_id = m.id and c.effective_from <= clock_timestamp()
+          and coalesce(c.effective_to > clock_timestamp(), true)) n
+) p;
+
+-- The catalog's entry for a model, also under its name without a date or -latest. Without a
+-- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
+create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+returns devart.model_catalog language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select c from devart.model_catalog c
+    where c.model in (
+            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
+      and (c.provider = p_provider
+           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
+    order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
+    limit 1
+$$;
+
+-- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
+-- and, if p_reset, the catalog's for the rest, in place of all that it had.
+create or replace function devart_private.set_model_prices(
+    p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_price record;
+begin
+    for v_price in
+        select * from unnest(
+            array['input_token', 'output_token', 'cached_input_token', 'cache_write_token',
+                  'cache_write_1h_token', 'web_search'],
+            p_given,
+            array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
+                  p_entry.cache_write_price, p_entry.cache_write_1h_price,
+                  p_entry.web_search_price * 1000],
+            p_entry.tier_prices) as u (unit, given, listed, tier)
+    loop
+        if v_price.given is not null then
+            perform devart.set_service_price(p_id, v_price.unit, v_price.given * 1e-6);
+        elsif p_reset and v_price.tier > v_price.listed then
+            perform devart.set_service_price(
+                p_id, v_price.unit, v_price.listed * 1e-6, null, p_entry.tier_tokens,
+                v_price.tier * 1e-6);
+        elsif p_reset and v_price.listed is not null then
+            perform devart.set_service_price(p_id, v_price.unit, v_price.listed * 1e-6);
+        elsif p_reset then
+            perform devart.end_service_price(p.id) from devart.service_prices p
+            where p.service_id = p_id and p.unit = v_price.unit and p.effective_to is null;
+        end if;
+    end loop;
+end
+$$;
+
+-- Errors: 22023 a price is negative, too small to store, or a million dollars or more.
+create or replace function devart_private.check_model_prices(p_prices numeric[])
+returns void language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_fields constant text[] :=
+        array['input_price', 'output_price', 'cached_input_price', 'cache_write_price'];
+begin
+    for v_index in 1..4 loop
+        perform devart_private.check_amount(v_fields[v_index], p_prices[v_index], 1e6);
+        if p_prices[v_index] <> 0 and p_prices[v_index] < 0.000001 then
+            perform devart_private.refuse_argument(
+                v_fields[v_index], 'must be 0 or at least 0.000001 dollars per million tokens');
+        end if;
+    end loop;
+end
+$$;
+
+-- Errors: P0002 no model has this name.
+create or replace function devart_private.fallback_named(p_name text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := (
+        select m.id from devart.models m join devart.service_registry s on s.id = m.id
+        where s.name = p_name);
+begin
+    if v_id is null and p_name is not null then
+        perform devart_private.refuse_argument(
+            'fallback', format('names no model: %s. Add that model first', left(p_name, 200)),
+            'P0002');
+    end if;
+    return v_id;
+end
+$$;
+
+-- Adds a model, or changes the one with this name: then what is left out stays. Clients ask the
+-- gateway for `name`; it calls `upstream` (default: the name) at `provider`. Prices are US dollars
+-- per million tokens. Provider, prices and max_output_tokens default to devart.model_catalog.
+-- budget_usd resets each `period` (default: never). `fallback` names the model that is called when
+-- this one is over budget or its provider fails.
+-- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
+-- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
+create or replace function devart.add_model(
+    name text, provider text default null, upstream text default null,
+    input_price numeric default null, output_price numeric default null,
+    cached_input_price numeric default null, cache_write_price numeric default null,
+    max_output_tokens int default null, budget_usd numeric default null,
+    period devart.budget_period default null, fallback text default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_given numeric[] := array[
+        add_model.input_price, add_model.output_price, add_model.cached_input_price,
+        add_model.cache_write_price];
+    v_id uuid;
+    v_old devart.models;
+    v_provider text;
+    v_upstream text;
+    v_entry devart.model_catalog;
+    v_is_new boolean;
+    v_changes jsonb;
+begin
+    perform devart_private.require_admin('money');
+    if add_model.name is null then
+        perform devart_private.refuse_argument('name', 'must be given');
+    end if;
+    perform devart_private.check_length('name', add_model.name, 200);
+    perform devart_private.check_length('upstream', add_model.upstream, 200);
+    perform devart_private.check_length('provider', add_model.provider, 64);
+    perform devart_private.check_model_prices(v_given);
+    perform devart_private.check_amount('budget_usd', add_model.budget_usd, 1e12);
+    v_changes := jsonb_strip_nulls(jsonb_build_object(
+        'budget_usd', add_model.budget_usd, 'period', add_model.period,
+        'substitute_service_id', devart_private.fallback_named(add_model.fallback)));
+    if v_changes ->> 'substitute_service_id' = (
+        select s.id::text from devart.service_registry s where s.name = add_model.name) then
+        perform devart_private.refuse_argument('fallback', 'must be another model');
+    end if;
+
+    insert into devart.service_registry (name) values (add_model.name)
+    on conflict on constraint service_registry_name_key do nothing;
+    select s.id into v_id from devart.service_registry s where s.name = add_model.name;
+    select m.* into v_old from devart.models m where m.id = v_id;
+    v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
+    v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
+    v_entry := devart_private.catalog_entry(v_provider, v_upstream);
+    v_provider := coalesce(v_provider, v_entry.provider);
+    if v_provider is null then
+        perform devart_private.refuse_argument('provider', format(
+            'must be given: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
+            '%s --provider PROVIDER --input-price USD --output-price USD',
+            v_upstream, add_model.name));
+    end if;
+    v_is_new := (v_provider, v_upstream) is distinct from (v_old.provider, v_old.upstream);
+
+    if v_old.id is null and exists (
+        select from devart.service_registry s where s.id = v_id and s.status = 'DISABLED') then
+        v_changes := v_changes || '{"status": "ACTIVE"}';
+    end if;
+    if v_changes <> '{}' then
+        perform devart.update_service(v_id, v_changes);
+    end if;
+    insert into devart.models as m (id, provider, upstream, max_output_tokens)
+    values (v_id, v_provider, v_upstream, coalesce(
+        add_model.max_output_tokens,
+        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end))
+    on conflict (id) do update
+        set provider = excluded.provider, upstream = excluded.upstream,
+            max_output_tokens = excluded.max_output_tokens;
+    perform devart_private.set_model_prices(v_id, v_given, v_entry, v_is_new);
+    if not devart_private.has_prices(v_id, '{"input_token": 1, "output_token": 1}') then
+        perform devart_private.refuse_argument('input_price', format(
+            'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
+            'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
+            '(dollars per million tokens; 0 for a local model)',
+            v_upstream, v_provider, add_model.name));
+    end if;
+    return v_id;
+end
+$$;
+
+-- Removes a model from the gateway and from the fallbacks of other models. Its service is disabled
+-- and keeps its ledger; add_model enables it again.
+-- Errors: P0002 no such model, 42501 not an admin.
+create or replace function devart.remove_model(model_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_served uuid[] := array(
+        select s.id from devart.service_registry s join devart.models m on m.id = s.id
+        where s.substitute_service_id = remove_model.model_id order by s.id);
+begin
+    perform devart_private.require_admin('money');
+    perform devart_private.lock_services(v_served || remove_model.model_id, true);
+    delete from devart.models m where m.id = remove_model.model_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'model_id', format('names no model: %s', remove_model.model_id), 'P0002');
+    end if;
+    perform devart.update_service(u.id, '{"substitute_service_id": null}')
+    from unnest(v_served) as u (id);
+    perform devart.update_service(remove_model.model_id, '{"status": "DISABLED"}');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/381_model_catalog.sql ----
+
+begin;
+-- The price catalog. Generated by services/gateway/catalog/generate.py: do not edit.
+--
+-- Prices: genai-prices 0.4.0, https://github.com/pydantic/genai-prices, MIT license,
+-- copyright Pydantic Services Inc. Maximum output lengths: LiteLLM 1.114.1,
+-- https://github.com/BerriAI/litellm, MIT license, copyright Berri AI.
+
+delete from devart.model_catalog where true;
+insert into devart.model_catalog (
+    provider, model, max_output_tokens, input_price, output_price, cached_input_price,
+    cache_write_price, cache_write_1h_price, web_search_price, tier_tokens, tier_prices, as_of
+)
+select v.provider, v.model, v.most, v.p1, v.p2, v.p3, v.p4, v.p5, v.search, v.tier,
+    v.tier_prices::numeric[], '2026-12-26'
+from (values
+('anthropic','claude-2',null,8,24,null,null,null,null,null,null),
+('anthropic','claude-3-5-haiku-latest',null,0.8,4,0.08,1,1.6,10,null,null),
+('anthropic','claude-3-5-sonnet',null,3,15,0.3,3.75,6,10,null,null),
+('anthropic','claude-3-7-sonnet-latest',null,3,15,0.3,3.75,6,10,null,null),
+('anthropic','claude-3-haiku',null,0.25,1.25,0.03,0.3,0.5,null,null,null),
+('anthropic','claude-3-opus-latest',null,15,75,1.5,18.75,30,null,null,null),
+('anthropic','claude-3-sonnet',null,3,15,0.3,3.75,6,null,null,null),
+('anthropic','claude-fable-5',128000,10,50,1,12.5,20,10,null,null),
+('anthropic','claude-fable-5-1',128000,10,50,0.25,12.5,20,10,null,null),
+('anthropic','claude-fable-5-2',128000,8,40,0.2,10,16,10,null,null),
+('anthropic','claude-haiku-4-5',64000,1,5,0.1,1.25,2,10,null,null),
+('anthropic','claude-haiku-5-5',128000,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
+('anthropic','claude-mythos-5-2',128000,8,40,0.2,10,16,10,null,null),
+('anthropic','claude-opus-4-0',null,15,75,1.5,18.75,30,10,null,null),
+('anthropic','claude-opus-4-1',null,15,75,1.5,18.75,30,10,null,null),
+('anthropic','claude-opus-4-5',64000,5,25,0.5,6.25,10,10,null,null),
+('anthropic','claude-opus-4-6',128000,5,25,0.5,6.25,10,10,null,null),
+('anthropic','claude-opus-4-7',128000,5,25,0.5,6.25,10,10,null,null),
+('anthropic','claude-opus-4-8',128000,5,25,0.5,6.25,10,10,null,null),
+('anthropic','claude-opus-5',128000,5,25,0.5,6.25,10,10,null,null),
+('anthropic','claude-opus-5-5',128000,4,20,0.2,5,8,10,null,null),
+('anthropic','claude-sonnet-4-0',null,3,15,0.3,3.75,6,10,null,null),
+('anthropic','claude-sonnet-4-5',64000,3,15,0.3,3.75,6,10,200000,'{6,22.5,0.6,7.5,12}'),
+('anthropic','claude-sonnet-4-6',128000,3,15,0.3,3.75,6,10,null,null),
+('anthropic','claude-sonnet-5',128000,2,10,0.2,2.5,4,10,null,null),
+('anthropic','claude-sonnet-5-5',128000,2,10,0.1,2.5,4,10,null,null),
+('anthropic','claude-v1',null,8,24,null,null,null,null,null,null),
+('azure','ada',null,0.1,0,null,null,null,null,null,null),
+('azure','babbage',null,0.4,0,null,null,null,null,null,null),
+('azure','curie',null,2,0,null,null,null,null,null,null),
+('azure','davinci',null,2,0,null,null,null,null,null,null),
+('azure','microsoft-decision-1',null,0.042,0,null,null,null,null,null,null),
+('azure','microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null),
+('azure','o1',100000,15,60,7.5,null,null,null,null,null),
+('azure','o1-mini',65536,1.1,4.4,0.55,null,null,null,null,null),
+('azure','o1-preview',null,15,60,7.5,null,null,null,null,null),
+('azure','o3-2025-04-16',100000,2,8,0.5,null,null,null,null,null),
+('azure','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null),
+('azure','o4-mini',100000,1.1,4.4,0.275,null,null,null,null,null),
+('azure','phi-3-medium-128k-instruct',null,0.17,0.68,null,null,null,null,null,null),
+('azure','phi-3-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null),
+('azure','phi-3.5-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null),
+('azure','phi-4',null,0.125,0.5,null,null,null,null,null,null),
+('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null),
+('azure','phi-4-multimodal-instruct',null,0.08,0.32,null,null,null,null,null,null),
+('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null),
+('azure','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null),
+('azure','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null),
+('azure','wizardlm-2-8x22b',null,0.48,0.48,null,null,null,null,null,null),
+('cerebras','gemma-4-31b',40960,0.99,1.49,null,null,null,null,null,null),
+('cerebras','gpt-oss-120b',32768,0.35,0.75,null,null,null,null,null,null),
+('cerebras','llama-3.3-70b',128000,0.85,1.2,null,null,null,null,null,null),
+('cerebras','llama3.1-8b',128000,0.1,0.1,null,null,null,null,null,null),
+('cerebras','qwen-3-32b',128000,0.4,0.8,null,null,null,null,null,null),
+('cerebras','qwen-3.8-27b',32768,0.99,1.49,null,null,null,null,null,null),
+('cerebras','zai-glm-4.7',null,2.25,2.75,null,null,null,null,null,null),
+('deepseek','deepseek-chat',8192,0.135,0.55,0.035,null,null,null,null,null),
+('deepseek','deepseek-flash',393216,0.15,0.6,0.003,null,null,null,null,null),
+('deepseek','deepseek-reasoner',65536,0.135,0.55,0.035,null,null,null,null,null),
+('deepseek','deepseek-v3.1-terminus',null,0.27,0.95,0.13,null,null,null,null,null),
+('deepseek','deepseek-v3.2',163840,0.2288,0.3432,null,null,null,null,null,null),
+('deepseek','deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null),
+('deepseek','deepseek-v4-flash',393216,0.15,0.6,0.003,null,null,null,null,null),
+('deepseek','deepseek-v4-pro',393216,0.66,1.98,0.022,null,null,null,null,null),
+('fireworks','deepseek-r1-0528',160000,3,8,null,null,null,null,null,null),
+('fireworks','deepseek-v3-0324',163840,0.9,0.9,null,null,null,null,null,null),
+('fireworks','deepseek-v3p2',163840,0.56,1.68,0.28,null,null,null,null,null),
+('fireworks','deepseek-v4-flash',384000,0.14,0.28,0.028,null,null,null,null,null),
+('fireworks','deepseek-v4-pro',131072,1.74,3.48,0.145,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash',393216,0.3,1.2,0.006,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017',393216,0.3,1.2,0.006,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017-flex',null,0.15,0.6,0.003,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017-ultrafast',null,1.2,4.8,0.024,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017-us',393216,0.45,1.8,0.009,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-us',null,0.45,1.8,0.009,null,null,null,null,null),
+('fireworks','ember-1',null,3,15,0.3,null,null,null,null,null),
+('fireworks','gemma-3-27b-it',131072,0.1,0.1,null,null,null,null,null,null),
+('fireworks','glm-4p7',202800,0.6,2.2,null,null,null,null,null,null),
+('fireworks','glm-5p1',131072,1.4,4.4,0.26,null,null,null,null,null),
+('fireworks','glm-5p1-fast',null,2.8,8.8,0.52,null,null,null,null,null),
+('fireworks','glm-5p2',131072,1.4,4.4,0.14,null,null,null,null,null),
+('fireworks','glm-5p2-fast',null,2.1,6.6,0.21,null,null,null,null,null),
+('fireworks','glm-5p3',128000,1.4,4.4,0.26,null,null,null,null,null),
+('fireworks','glm-5p3-fast',null,2.1,6.6,0.39,null,null,null,null,null),
+('fireworks','glm-5p3-flash',1048576,0.15,0.5,0.03,null,null,null,null,null),
+('fireworks','glm-5p3-flash-us',null,0.225,0.75,0.045,null,null,null,null,null),
+('fireworks','glm-5p3-us',null,2.1,6.6,0.39,null,null,null,null,null),
+('fireworks','gpt-oss-120b',32768,0.15,0.6,0.015,null,null,null,null,null),
+('fireworks','gpt-oss-20b',32768,0.07,0.3,0.035,null,null,null,null,null),
+('fireworks','hy4-flash',null,0.07,0.281,0.003,null,null,null,null,null),
+('fireworks','inkling',1048576,1,4.05,0.17,null,null,null,null,null),
+('fireworks','inkling-2-mini',null,0.15,0.5,0.015,null,null,null,null,null),
+('fireworks','inkling-2-small',null,0.3,1,0.03,null,null,null,null,null),
+('fireworks','kimi-k2p5',32768,0.6,3,0.1,null,null,null,null,null),
+('fireworks','kimi-k2p6',32768,0.95,4,0.16,null,null,null,null,null),
+('fireworks','kimi-k2p6-fast',null,2,8,0.3,null,null,null,null,null),
+('fireworks','kimi-k2p7-code',32768,0.95,4,0.19,null,null,null,null,null),
+('fireworks','kimi-k2p7-code-fast',null,1.9,8,0.38,null,null,null,null,null),
+('fireworks','kimi-k3',131072,3,15,0.3,null,null,null,null,null),
+('fireworks','kimi-k3-fast',null,4.5,22.5,0.45,null,null,null,null,null),
+('fireworks','kimi-k3-us',null,4.5,22.5,0.45,null,null,null,null,null),
+('fireworks','kimi-k3p1-pro',131072,2,10,0.2,null,null,null,null,null),
+('fireworks','kimi-k3p1-pro-us',null,2.5,12.5,0.25,null,null,null,null,null),
+('fireworks','llama-v3p1-8b-instruct',16384,0.2,0.2,null,null,null,null,null,null),
+('fireworks','llama4-maverick-instruct-basic',131072,0.22,0.88,null,null,null,null,null,null),
+('fireworks','minimax-m2p1',204800,0.3,1.2,null,null,null,null,null,null),
+('fireworks','minimax-m2p7',196608,0.3,1.2,0.06,null,null,null,null,null),
+('fireworks','minimax-m3',512000,0.3,1.2,0.06,null,null,null,null,null),
+('fireworks','muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null),
+('fireworks','nemotron-3-ultra-nvfp4',32768,0.6,2.4,0.12,null,null,null,null,null),
+('fireworks','nemotron-lightning-3p5-30b-a3b',32768,0.05,0.2,0.01,null,null,null,null,null),
+('fireworks','qwen2p5-vl-72b-instruct',128000,0.9,0.9,null,null,null,null,null,null),
+('fireworks','qwen3-235b-a22b',131072,0.22,0.88,null,null,null,null,null,null),
+('fireworks','qwen3p6-plus',null,0.5,3,0.1,null,null,null,null,null),
+('fireworks','qwen3p7-plus',65536,0.4,1.6,0.08,null,null,null,null,null),
+('fireworks','qwen3p8-max',null,2,6,0.25,null,null,null,null,null),
+('fireworks','qwen4-max',null,1.5,4.5,0.075,null,null,null,null,null),
+('fireworks','ultramarine-1-flash-us',1048576,0.15,0.5,0.03,null,null,null,null,null),
+('google','claude-3-5-haiku',null,0.8,4,0.08,1,null,null,null,null),
+('google','claude-3-5-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('google','claude-3-7-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('google','claude-3-haiku',null,0.25,1.25,0.03,0.3,null,null,null,null),
+('google','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null),
+('google','claude-4-opus',null,15,75,1.5,18.75,null,null,null,null),
+('google','claude-4-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('google','claude-fable-5',null,10,50,1,12.5,20,null,null,null),
+('google','claude-fable-5-1',null,10,50,0.25,12.5,20,null,null,null),
+('google','claude-fable-5-2',null,8,40,0.2,10,16,10,null,null),
+('google','claude-haiku-4-5',null,1,5,0.1,1.25,2,null,null,null),
+('google','claude-haiku-5-5',null,0.1,0.5,0.01,0.125,0.2,null,100000,'{0.5,2.5,0.05,0.625,1}'),
+('google','claude-opus-4-5',null,5,25,0.5,6.25,10,null,null,null),
+('google','claude-opus-4-6',null,5,25,0.5,6.25,10,null,null,null),
+('google','claude-opus-4-7',null,5,25,0.5,6.25,10,null,null,null),
+('google','claude-opus-4-8',null,5,25,0.5,6.25,10,null,null,null),
+('google','claude-opus-5',null,5,25,0.5,6.25,10,null,null,null),
+('google','claude-opus-5-5',null,4,20,0.2,5,8,null,null,null),
+('google','claude-sonnet-4-5',null,3,15,0.3,3.75,6,null,200000,'{6,22.5,0.6,7.5,12}'),
+('google','claude-sonnet-4-6',null,3,15,0.3,3.75,6,null,null,null),
+('google','claude-sonnet-5-5',null,2,10,0.1,2.5,4,null,null,null),
+('google','codestral-2',null,0.3,0.9,null,null,null,null,null,null),
+('google','deepseek-ai/deepseek-v4.1-flash-1017-maas',null,0.3,1.2,0.006,null,null,null,null,null),
+('google','deepseek-ai/deepseek-v4.1-flash-maas',null,0.3,1.2,0.03,null,null,null,null,null),
+('google','gemini-1.0-pro-vision-001',null,0.125,0.375,null,null,null,null,null,null),
+('google','gemini-1.5-flash',
+ null,0.075,0.3,0.01875,null,null,null,128000,'{0.15,0.6,0.0375,null,null}'),
+('google','gemini-1.5-pro',null,1.25,5,null,null,null,null,128000,'{2.5,10,null,null,null}'),
+('google','gemini-2.0-flash',null,0.1,0.4,0.025,null,null,35,null,null),
+('google','gemini-2.0-flash-lite',null,0.075,0.3,null,null,null,null,null,null),
+('google','gemini-2.5-flash',65536,0.3,2.5,0.03,null,null,35,null,null),
+('google','gemini-2.5-flash-image',32768,0.3,2.5,null,null,null,null,null,null),
+('google','gemini-2.5-flash-lite',65536,0.1,0.4,0.01,null,null,35,null,null),
+('google','gemini-2.5-flash-lite-preview-tts',null,0.5,10,null,null,null,null,null,null),
+('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null),
+('google','gemini-2.5-flash-tts',null,0.5,10,null,null,null,null,null,null),
+('google','gemini-2.5-pro',65536,0.75,3.75,0.075,null,null,35,null,null),
+('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null),
+('google','gemini-3-flash-preview',65536,0.5,3,0.05,null,null,14,null,null),
+('google','gemini-3-pro-image-preview',32768,2,12,null,null,null,14,null,null),
+('google','gemini-3-pro-preview',null,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}'),
+('google','gemini-3.1-flash-image-preview',65536,0.5,3,null,null,null,14,null,null),
+('google','gemini-3.1-flash-lite',65536,0.25,1.5,0.025,null,null,14,null,null),
+('google','gemini-3.1-flash-lite-image',4096,0.25,1.5,null,null,null,null,null,null),
+('google','gemini-3.1-flash-live-preview',65536,0.75,4.5,null,null,null,14,null,null),
+('google','gemini-3.1-flash-tts-preview',16384,1,20,null,null,null,null,null,null),
+('google','gemini-3.1-pro-preview',65536,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}'),
+('google','gemini-3.5-flash',65536,1.5,9,0.15,null,null,14,null,null),
+('google','gemini-3.5-flash-lite',65536,0.3,2.5,0.03,null,null,14,null,null),
+('google','gemini-3.5-live-translate-preview',65536,3.5,21,null,null,null,null,null,null),
+('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null),
+('google','gemini-3.5-transcribe-live',65536,3.5,21,null,null,null,null,null,null),
+('google','gemini-3.6-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
+('google','gemini-3.7-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
+('google','gemini-3.8-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
+('google','gemini-3.8-flash-lite-tts',16384,0.5,6,null,null,null,null,null,null),
+('google','gemini-3.8-flash-tts',16384,0.5,9,null,null,null,null,null,null),
+('google','gemini-3.8-live',65536,0.75,4.5,null,null,null,14,null,null),
+('google','gemini-4-argon',1048576,4,20,0.2,null,null,14,null,null),
+('google','gemini-4-carbon',1048576,4,20,0.2,null,null,14,null,null),
+('google','gemini-4-hydrogen',1048576,1.5,7.5,0.075,null,null,14,null,null),
+('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null),
+('google','gemini-4-neon',1048576,3,15,0.15,null,null,14,null,null),
+('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null),
+('google','gemini-embedding-001',null,0.15,0,null,null,null,null,null,null),
+('google','gemini-embedding-2',null,0.2,0,null,null,null,null,null,null),
+('google','gemini-flash-1.5',
+ null,0.075,0.3,0.01875,null,null,null,128000,'{0.15,0.6,0.0375,null,null}'),
+('google','gemini-flash-1.5-8b',
+ null,0.0375,0.15,0.01,null,null,null,128000,'{0.075,0.3,0.02,null,null}'),
+('google','gemini-live-2.5-flash',null,0.5,2,null,null,null,null,null,null),
+('google','gemini-nano-banana-2.1',32768,1.5,7.5,null,null,null,14,null,null),
+('google','gemini-omni-1.1-flash',65536,1.5,9,null,null,null,null,null,null),
+('google','gemini-omni-1.2-flash',65536,1.5,9,null,null,null,null,null,null),
+('google','gemini-omni-flash-preview',65536,1.5,9,null,null,null,null,null,null),
+('google','gemini-pro',65536,0.125,0.375,null,null,null,null,null,null),
+('google','gemini-pro-1.5',null,1.25,5,0.3125,null,null,null,128000,'{2.5,10,0.625,null,null}'),
+('google','gemini-robotics-er-2-preview',65536,1,5,0.1,null,null,14,null,null),
+('google','gemini-robotics-er-2-streaming-preview',65536,1,5,null,null,null,14,null,null),
+('google','gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null),
+('google','gemma-4-26b-a4b-it-maas',null,0.15,0.6,0.015,null,null,null,null,null),
+('google','genie-4',65536,1.5,9,null,null,null,null,null,null),
+('google','grok-4.20-non-reasoning',
+ null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('google','grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('google','grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
+('google','grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
+('google','llama-4-maverick-17b-128e-instruct-maas',null,0.35,1.15,null,null,null,null,null,null),
+('google','llama-4-scout-17b-16e-instruct-maas',null,0.25,0.7,null,null,null,null,null,null),
+('google','mistral-medium-3',null,0.4,2,null,null,null,null,null,null),
+('google','mistral-small-2503',null,0.1,0.3,null,null,null,null,null,null),
+('google','muse-ember-1.0',null,0.1,0.5,0.004,null,null,null,200000,'{0.3,1.5,0.012,null,null}'),
+('google','muse-ember-1.1',null,0.07,0.35,0.002,null,null,null,null,null),
+('google','muse-spark-1.3',null,1.25,4.25,0.15,null,null,null,null,null),
+('google','muse-wonder-1.0',null,4,20,0.2,null,null,null,null,null),
+('google','openai/gpt-oss-120b-maas',null,0.09,0.36,null,null,null,null,null,null),
+('google','xai/grok-4.20-reasoning',
+ null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('google','zai-org/glm-5.2-maas',null,1.4,4.4,0.14,null,null,null,null,null),
+('groq','deepseek-r1-distill-llama-70b',null,0.75,0.99,null,null,null,null,null,null),
+('groq','gemma-7b-it',null,0.07,0.07,null,null,null,null,null,null),
+('groq','gemma2-9b-it',null,0.2,0.2,null,null,null,null,null,null),
+('groq','llama-3.1-405b-reasoning',null,0.59,0.79,null,null,null,null,null,null),
+('groq','llama-3.1-70b-versatile',null,0.59,0.79,null,null,null,null,null,null),
+('groq','llama-3.1-8b-instant',null,0.05,0.08,null,null,null,null,null,null),
+('groq','llama-3.2-11b-text-preview',null,0.18,0.18,null,null,null,null,null,null),
+('groq','llama-3.2-11b-vision-preview',null,0.18,0.18,null,null,null,null,null,null),
+('groq','llama-3.2-1b-preview',null,0.04,0.04,null,null,null,null,null,null),
+('groq','llama-3.2-3b-preview',null,0.06,0.06,null,null,null,null,null,null),
+('groq','llama-3.2-90b-text-preview',null,0.9,0.9,null,null,null,null,null,null),
+('groq','llama-3.2-90b-vision-preview',null,0.9,0.9,null,null,null,null,null,null),
+('groq','llama-3.3-70b-specdec',null,0.59,0.99,null,null,null,null,null,null),
+('groq','llama-3.3-70b-versatile',null,0.59,0.79,null,null,null,null,null,null),
+('groq','llama-guard-3-8b',null,0.2,0.2,null,null,null,null,null,null),
+('groq','llama2-70b-4096',null,0.7,0.8,null,null,null,null,null,null),
+('groq','llama3-70b-8192',null,0.59,0.79,null,null,null,null,null,null),
+('groq','llama3-8b-8192',null,0.05,0.08,null,null,null,null,null,null),
+('groq','llama3-groq-70b-8192-tool-use-preview',null,0.89,0.89,null,null,null,null,null,null),
+('groq','llama3-groq-8b-8192-tool-use-preview',null,0.19,0.19,null,null,null,null,null,null),
+('groq','meta-llama/llama-4-maverick-17b-128e-instruct',null,0.2,0.6,null,null,null,null,null,null),
+('groq','meta-llama/llama-4-scout-17b-16e-instruct',null,0.11,0.34,null,null,null,null,null,null),
+('groq','meta-llama/llama-guard-4-12b',null,0.2,0.2,null,null,null,null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-22m',512,0.03,0.03,null,null,null,null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-86m',512,0.04,0.04,null,null,null,null,null,null),
+('groq','mistral-saba-24b',null,0.79,0.79,null,null,null,null,null,null),
+('groq','mixtral-8x7b-32768',null,0.24,0.24,null,null,null,null,null,null),
+('groq','moonshotai/kimi-k2-instruct',null,1,3,0.5,null,null,null,null,null),
+('groq','openai/gpt-oss-120b',65536,0.33,0.71,0.17,null,null,null,null,null),
+('groq','openai/gpt-oss-20b',65536,0.17,0.36,0.09,null,null,null,null,null),
+('groq','openai/gpt-oss-safeguard-20b',65536,0.17,0.36,0.09,null,null,null,null,null),
+('groq','qwen/qwen3-32b',null,0.29,0.59,null,null,null,null,null,null),
+('groq','qwen/qwen3.6-27b',null,0.6,3,null,null,null,null,null,null),
+('groq','qwen/qwen3.8-27b',16384,0.8,4,null,null,null,null,null,null),
+('mistral','codestral',128000,0.3,0.9,null,null,null,null,null,null),
+('mistral','codestral-2508',128000,0.3,0.9,0.03,null,null,null,null,null),
+('mistral','codestral-embed-2505',null,0.15,0,0.015,null,null,null,null,null),
+('mistral','deepseek-v4-1-flash-1017',131072,0.3,1.2,0.007,null,null,null,null,null),
+('mistral','devstral-2512',null,0.4,2,0.04,null,null,null,null,null),
+('mistral','devstral-small',256000,0.1,0.3,null,null,null,null,null,null),
+('mistral','magistral-medium',262144,2,5,null,null,null,null,null,null),
+('mistral','magistral-small',262144,0.5,1.5,null,null,null,null,null,null),
+('mistral','ministral-14b-2512',262144,0.2,0.2,0.02,null,null,null,null,null),
+('mistral','ministral-3b',131072,0.04,0.04,null,null,null,null,null,null),
+('mistral','ministral-3b-2512',131072,0.1,0.1,0.01,null,null,null,null,null),
+('mistral','ministral-8b',262144,0.1,0.1,null,null,null,null,null,null),
+('mistral','ministral-8b-2512',262144,0.15,0.15,0.015,null,null,null,null,null),
+('mistral','ministral-8b-latest',262144,0.15,0.15,0.015,null,null,null,null,null),
+('mistral','mistral-7b',null,0.25,0.25,null,null,null,null,null,null),
+('mistral','mistral-embed',null,0.1,0.1,null,null,null,null,null,null),
+('mistral','mistral-large',1048576,2,6,null,null,null,null,null,null),
+('mistral','mistral-large-2512',262144,0.5,1.5,0.05,null,null,null,null,null),
+('mistral','mistral-large-4',1048576,0.7,2.1,0.07,null,null,null,null,null),
+('mistral','mistral-medium-2312',null,2.7,8.1,null,null,null,null,null,null),
+('mistral','mistral-medium-3-1',null,0.4,2,0.04,null,null,null,null,null),
+('mistral','mistral-medium-3-5',262144,1.5,7.5,0.15,null,null,null,null,null),
+('mistral','mistral-medium-latest',262144,1.5,7.5,0.15,null,null,null,null,null),
+('mistral','mistral-nemo',null,0.15,0.15,null,null,null,null,null,null),
+('mistral','mistral-saba',null,0.2,0.6,null,null,null,null,null,null),
+('mistral','mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,null),
+('mistral','mistral-small-2603',262144,0.15,0.6,0.015,null,null,null,null,null),
+('mistral','mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,null),
+('mistral','mistral-small-3.2-24b-instruct',null,0.1,0.3,null,null,null,null,null,null),
+('mistral','mistral-small-latest',262144,0.15,0.6,0.015,null,null,null,null,null),
+('mistral','mistral-tiny',8191,0.25,0.25,null,null,null,null,null,null),
+('mistral','mixtral-8x22b-instruct',null,2,6,null,null,null,null,null,null),
+('mistral','mixtral-8x7b',null,0.7,0.7,null,null,null,null,null,null),
+('mistral','pixtral-12b',null,0.15,0.15,null,null,null,null,null,null),
+('mistral','pixtral-large',128000,2,6,null,null,null,null,null,null),
+('mistral','voxtral-small-24b-2507',null,0.1,0.4,0.01,null,null,null,null,null),
+('mistral','zai-glm-5-3',131072,1.4,4.4,0.14,null,null,null,null,null),
+('mistral','zai-glm-5-3-flash',131072,0.15,0.5,0.03,null,null,null,null,null),
+('mistral','zai-glm-5-4',128000,1.4,4.4,0.14,null,null,null,null,null),
+('openai','ada',null,0.4,0.4,null,null,null,null,null,null),
+('openai','babbage',null,0.5,0.5,null,null,null,null,null,null),
+('openai','babbage-002',4096,0.4,0.4,null,null,null,null,null,null),
+('openai','chat-latest',128000,5,30,0.5,null,null,null,null,null),
+('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
+('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null),
+('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null),
+('openai','computer-use',null,3,12,null,null,null,null,null,null),
+('openai','computer-use-preview',1024,3,12,null,null,null,null,null,null),
+('openai','curie',null,2,2,null,null,null,null,null,null),
+('openai','davinci',null,20,20,null,null,null,null,null,null),
+('openai','davinci-002',4096,2,2,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo',4096,3,6,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-',null,3,6,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-0125',4096,3,6,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-0613',4096,3,6,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-1106',4096,3,6,null,null,null,null,null,null),
+('openai','ft:gpt-4-0613',4096,30,60,null,null,null,null,null,null),
+('openai','ft:gpt-4o',16384,3.75,15,null,null,null,null,null,null),
+('openai','ft:gpt-4o-mini',16384,0.3,1.2,null,null,null,null,null,null),
+('openai','gpt-3.5-0301',null,1.5,2,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo',4096,0.5,1.5,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-0125',4096,0.5,1.5,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-0613',null,1.5,2,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-1106',4096,1,2,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-16k',4096,3,4,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-instruct',4096,1.5,2,null,null,null,null,null,null),
+('openai','gpt-4',4096,30,60,null,null,null,null,null,null),
+('openai','gpt-4-0613',4096,30,60,null,null,null,null,null,null),
+('openai','gpt-4-1106-preview',4096,10,30,null,null,null,null,null,null),
+('openai','gpt-4-32k',null,60,120,null,null,null,null,null,null),
+('openai','gpt-4-turbo',4096,10,30,null,null,null,null,null,null),
+('openai','gpt-4-vision-preview',null,10,30,null,null,null,null,null,null),
+('openai','gpt-4.1',32768,2,8,0.5,null,null,10,null,null),
+('openai','gpt-4.1-mini',32768,0.4,1.6,0.1,null,null,10,null,null),
+('openai','gpt-4.1-nano',32768,0.1,0.4,0.025,null,null,null,null,null),
+('openai','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null),
+('openai','gpt-4o',16384,2.5,10,1.25,null,null,10,null,null),
+('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null),
+('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null),
+('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null),
+('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null),
+('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null),
+('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null),
+('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null),
+('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null),
+('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null),
+('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null),
+('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null),
+('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null),
+('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null),
+('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null),
+('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5-chat',16384,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5-codex',128000,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5-image',null,10,10,1.25,null,null,null,null,null),
+('openai','gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null),
+('openai','gpt-5-mini',128000,0.25,2,0.025,null,null,10,null,null),
+('openai','gpt-5-nano',128000,0.05,0.4,0.005,null,null,10,null,null),
+('openai','gpt-5-pro',272000,15,120,null,null,null,10,null,null),
+('openai','gpt-5-search-api',128000,1.25,10,0.125,null,null,null,null,null),
+('openai','gpt-5.1',128000,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5.1-chat-latest',16384,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5.1-codex',128000,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5.1-codex-max',128000,1.25,10,0.125,null,null,10,null,null),
+('openai','gpt-5.1-codex-mini',128000,0.25,2,0.025,null,null,null,null,null),
+('openai','gpt-5.2',128000,1.75,14,0.175,null,null,10,null,null),
+('openai','gpt-5.2-chat-latest',16384,1.75,14,0.175,null,null,10,null,null),
+('openai','gpt-5.2-codex',128000,1.75,14,0.175,null,null,10,null,null),
+('openai','gpt-5.2-pro',128000,21,168,null,null,null,10,null,null),
+('openai','gpt-5.3',null,1.75,14,0.175,null,null,null,null,null),
+('openai','gpt-5.3-chat-latest',16384,1.75,14,0.175,null,null,null,null,null),
+('openai','gpt-5.3-codex',128000,1.75,14,0.175,null,null,null,null,null),
+('openai','gpt-5.4',128000,2.5,15,0.25,null,null,10,272000,'{5,22.5,0.5,null,null}'),
+('openai','gpt-5.4-image-2',null,8,15,2,null,null,null,null,null),
+('openai','gpt-5.4-mini',128000,0.75,4.5,0.075,null,null,10,null,null),
+('openai','gpt-5.4-nano',128000,0.2,1.25,0.02,null,null,10,null,null),
+('openai','gpt-5.4-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}'),
+('openai','gpt-5.5',128000,5,30,0.5,null,null,10,272000,'{10,45,1,null,null}'),
+('openai','gpt-5.5-cyber',null,12.5,75,1.25,null,null,null,null,null),
+('openai','gpt-5.5-cyber-preview',null,12.5,75,1.25,null,null,null,null,null),
+('openai','gpt-5.5-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}'),
+('openai','gpt-5.6',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}'),
+('openai','gpt-5.6-cyber',128000,12.5,75,1.25,15.625,null,null,null,null),
+('openai','gpt-5.6-luna',128000,0.2,1.2,0.02,0.25,null,10,272000,'{0.4,1.8,0.04,0.5,null}'),
+('openai','gpt-5.6-sol',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}'),
+('openai','gpt-5.6-terra',128000,2,12,0.2,2.5,null,10,272000,'{4,18,0.4,5,null}'),
+('openai','gpt-6-astra',128000,10,50,1,12.5,null,10,272000,'{20,75,2,25,null}'),
+('openai','gpt-6-astra-healthcare',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}'),
+('openai','gpt-6-astra-law',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}'),
+('openai','gpt-6-cyber',128000,20,100,2,25,null,null,272000,'{40,150,4,null,null}'),
+('openai','gpt-6-luna',128000,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}'),
+('openai','gpt-6-rosalind',128000,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
+('openai','gpt-6-sol',128000,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}'),
+('openai','gpt-6.1-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
+('openai','gpt-6.1-sol-healthcare',128000,2,10,0.1,null,null,null,272000,'{4,15,0.2,null,null}'),
+('openai','gpt-6.1-terra',128000,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}'),
+('openai','gpt-6.2-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
+('openai','gpt-6.2-astra-healthcare',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}'),
+('openai','gpt-6.2-astra-law',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}'),
+('openai','gpt-6.2-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
+('openai','gpt-6.2-sol-healthcare',128000,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}'),
+('openai','gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
+('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null),
+('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null),
+('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null),
+('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null),
+('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null),
+('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null),
+('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null),
+('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null),
+('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null),
+('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null),
+('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null),
+('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null),
+('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null),
+('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null),
+('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null),
+('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null),
+('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null),
+('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null),
+('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null),
+('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null),
+('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null),
+('openai','o1',100000,15,60,7.5,null,null,null,null,null),
+('openai','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null),
+('openai','o1-preview',null,15,60,7.5,null,null,null,null,null),
+('openai','o1-pro',100000,150,600,null,null,null,null,null,null),
+('openai','o3',100000,2,8,0.5,null,null,10,null,null),
+('openai','o3-deep-research',100000,10,40,2.5,null,null,10,null,null),
+('openai','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null),
+('openai','o3-pro',100000,20,80,null,null,null,null,null,null),
+('openai','o4-mini',100000,1.1,4.4,0.275,null,null,10,null,null),
+('openai','o4-mini-deep-research',100000,2,8,0.5,null,null,10,null,null),
+('openai','text-davinci-002',null,20,20,null,null,null,null,null,null),
+('openai','text-davinci-003',null,20,20,null,null,null,null,null,null),
+('openai','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null),
+('openai','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null),
+('openai','text-embedding-ada-002',null,0.1,0,null,null,null,null,null,null),
+('openai','text-embedding-ada-002-v2',null,0.1,0,null,null,null,null,null,null),
+('openrouter','01-ai/yi-large',null,3,3,null,null,null,null,null,null),
+('openrouter','aetherwiing/mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1-5-large',null,2,8,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1-5-mini',null,0.2,0.4,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1.6-large',null,2,8,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null),
+('openrouter','ai21/jamba-instruct',null,0.5,0.7,null,null,null,null,null,null),
+('openrouter','ai21/jamba-large-1.7',null,2,8,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-1.0',null,4,8,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-1.0-mini',null,0.7,1.4,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-2.0',null,0.8,1.6,0.2,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.0',null,3,6,0.75,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.0-mini',null,0.7,1.4,0.18,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.5',null,3,6,0.75,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.5-mini',null,0.7,1.4,0.18,null,null,null,null,null),
+('openrouter','aion-labs/aion-rp-llama-3.1-8b',null,0.8,1.6,null,null,null,null,null,null),
+('openrouter','alfredpros/codellama-7b-instruct-solidity',
+ null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','all-hands/openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null),
+('openrouter','allenai/olmo-3-32b-think',null,0.15,0.5,null,null,null,null,null,null),
+('openrouter','alpindale/goliath-120b',null,6.5625,9.375,null,null,null,null,null,null),
+('openrouter','alpindale/magnum-72b',null,1.5,2.25,null,null,null,null,null,null),
+('openrouter','amazon/ergo-1.0',null,1,3,0.03,null,null,null,null,null),
+('openrouter','amazon/nova-2-lite-v1',null,0.3,2.5,null,null,null,null,null,null),
+('openrouter','amazon/nova-lite-v1',null,0.06,0.24,null,null,null,null,null,null),
+('openrouter','amazon/nova-micro-v1',null,0.035,0.14,null,null,null,null,null,null),
+('openrouter','amazon/nova-premier-v1',null,2.5,12.5,0.625,null,null,null,null,null),
+('openrouter','amazon/nova-pro-v1',null,0.8,3.2,null,null,null,null,null,null),
+('openrouter','anthracite-org/magnum-v2-72b',null,3,3,null,null,null,null,null,null),
+('openrouter','anthracite-org/magnum-v4-72b',null,2.5,5,null,null,null,null,null,null),
+('openrouter','anthropic/claude-2',null,8,24,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-haiku',null,0.25,1.25,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-opus',null,15,75,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-sonnet',null,3,15,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.5-haiku',null,0.8,4,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.5-sonnet',null,3,15,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.7-sonnet',null,3,15,null,null,null,null,null,null),
+('openrouter','anthropic/claude-fable-5',null,10,50,1,12.5,null,null,null,null),
+('openrouter','anthropic/claude-fable-5.1',null,10,50,0.25,12.5,null,null,null,null),
+('openrouter','anthropic/claude-fable-5.1:batch',null,5,25,0.125,6.25,null,null,null,null),
+('openrouter','anthropic/claude-fable-5:batch',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-haiku-4.5',null,1,5,0.1,1.25,null,null,null,null),
+('openrouter','anthropic/claude-haiku-4.5:batch',null,0.5,2.5,0.05,0.625,null,null,null,null),
+('openrouter','anthropic/claude-haiku-5.5',
+ null,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
+('openrouter','anthropic/claude-haiku-5.5:batch',
+ null,0.05,0.25,0.005,0.0625,0.1,10,100000,'{0.25,1.25,0.025,0.3125,0.5}'),
+('openrouter','anthropic/claude-opus-4',null,15,75,1.5,18.75,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.1:batch',null,7.5,37.5,0.75,9.375,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.5',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6-fast',null,30,150,3,37.5,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7-fast',null,30,150,3,37.5,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8-fast',null,10,50,1,12.5,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
+('openrouter','anthropic/claude-opus-5',null,5,25,0.5,6.25,null,null,null,null),
+('openrouter','anthropic/claude-opus-5-fast',null,10,50,1,12.5,null,null,null,null),
+('openrouter','anthropic/claude-opus-5.5',null,4,20,0.2,5,null,null,null,null),
+('openrouter','anthropic/claude-opus-5.5:batch',null,2,10,0.1,2.5,null,null,null,null),
+('openrouter','anthropic/claude-opus-5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4',null,3,15,0.3,3.75,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4.5',
+ null,3,15,0.3,3.75,null,null,200000,'{6,22.5,0.6,7.5,null}'),
+('openrouter','anthropic/claude-sonnet-4.5:batch',
+ null,1.5,7.5,0.15,1.875,null,null,200000,'{3,11.25,0.3,3.75,null}'),
+('openrouter','anthropic/claude-sonnet-4.6',null,3,15,0.3,3.75,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4.6:batch',null,1.5,7.5,0.15,1.875,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5',null,2,10,0.2,2.5,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5.5',null,2,10,0.1,2.5,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5.5:batch',null,1,5,0.05,1.25,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5:batch',null,1,5,0.1,1.25,null,null,null,null),
+('openrouter','anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null),
+('openrouter','arcee-ai/coder-large',null,0.5,0.8,null,null,null,null,null,null),
+('openrouter','arcee-ai/trinity-large-thinking',null,0.25,0.8,0.06,null,null,null,null,null),
+('openrouter','arcee-ai/trinity-mini',null,0.045,0.15,null,null,null,null,null,null),
+('openrouter','arcee-ai/virtuoso-large',null,0.75,1.2,null,null,null,null,null,null),
+('openrouter','arcee-blitz',null,0.45,0.75,null,null,null,null,null,null),
+('openrouter','baidu/ernie-4.5-vl-424b-a47b',null,0.42,1.25,null,null,null,null,null,null),
+('openrouter','baseten/bison-1',null,0.1,0,null,null,null,null,null,null),
+('openrouter','baseten/elephant-1',null,0.035,0,null,null,null,null,null,null),
+('openrouter','baseten/groundhog-1',null,0.035,0,null,null,null,null,null,null),
+('openrouter','baseten/joey-1',null,0.01,0,null,null,null,null,null,null),
+('openrouter','baseten/mammoth-1',null,0.1,0,null,null,null,null,null,null),
+('openrouter','bytedance-seed/seed-1.6',
+ null,0.25,2,null,null,null,null,128000,'{0.5,4,null,null,null}'),
+('openrouter','bytedance-seed/seed-1.6-flash',
+ null,0.075,0.3,null,null,null,null,128000,'{0.1,0.8,null,null,null}'),
+('openrouter','bytedance-seed/seed-2-1-turbo',null,0.5,2.5,null,null,null,null,null,null),
+('openrouter','bytedance-seed/seed-2.0-code',
+ null,0.5,3,null,null,null,null,128000,'{1,6,null,null,null}'),
+('openrouter','bytedance-seed/seed-2.0-lite',
+ null,0.25,2,null,null,null,null,128000,'{0.5,4,null,null,null}'),
+('openrouter','bytedance-seed/seed-2.0-mini',
+ null,0.1,0.4,null,null,null,null,128000,'{0.2,0.8,null,null,null}'),
+('openrouter','bytedance/ui-tars-1.5-7b',null,0.1,0.2,null,null,null,null,null,null),
+('openrouter','caller-large',null,0.55,0.85,null,null,null,null,null,null),
+('openrouter','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
+('openrouter','claude-2',null,8,24,null,null,null,null,null,null),
+('openrouter','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null),
+('openrouter','claude-3-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('openrouter','claude-3.5-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('openrouter','claude-3.7-sonnet',null,3,15,0.3,3.75,null,null,null,null),
+('openrouter','cloudflare/clairic',null,0.1,0,null,null,null,null,null,null),
+('openrouter','cloudflare/clef',null,0.24,0,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-2',null,0.24,0,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-flash',null,0.038,0,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-omni',null,0.15,0,null,null,null,null,null,null),
+('openrouter','codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','codestral-2501',null,0.3,0.9,null,null,null,null,null,null),
+('openrouter','codex-mini',null,1.5,6,0.375,null,null,null,null,null),
+('openrouter','cognitivecomputations/dolphin-mistral-24b-venice-edition',
+ null,0.2,0.9,null,null,null,null,null,null),
+('openrouter','cognitivecomputations/dolphin-mixtral-8x22b',
+ null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','cognitivecomputations/dolphin-mixtral-8x7b',
+ null,0.5,0.5,null,null,null,null,null,null),
+('openrouter','cohere/command',null,1,2,null,null,null,null,null,null),
+('openrouter','cohere/command-a',null,2.5,10,null,null,null,null,null,null),
+('openrouter','cohere/command-a-plus',null,0.3,1.5,0.15,null,null,null,null,null),
+('openrouter','cohere/command-r',null,0.5,1.5,null,null,null,null,null,null),
+('openrouter','cohere/command-r-08-2024',null,0.15,0.6,null,null,null,null,null,null),
+('openrouter','cohere/command-r-plus',null,3,15,null,null,null,null,null,null),
+('openrouter','cohere/command-r-plus-08-2024',null,2.5,10,null,null,null,null,null,null),
+('openrouter','cohere/command-r7b-12-2024',null,0.0375,0.15,null,null,null,null,null,null),
+('openrouter','command',null,1,2,null,null,null,null,null,null),
+('openrouter','command-r',null,0.5,1.5,null,null,null,null,null,null),
+('openrouter','command-r-plus',null,3,15,null,null,null,null,null,null),
+('openrouter','deepcogito/cogito-v2.1-671b',null,1.25,1.25,null,null,null,null,null,null),
+('openrouter','deepseek-prover-v2',null,0.5,2.18,null,null,null,null,null,null),
+('openrouter','deepseek-r1-0528-qwen3-8b',null,0.05,0.1,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-7b',null,0.1,0.2,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat',null,0.2574,1.0287,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat-v3-0324',null,0.25,1,0.11,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat-v3.1',null,0.27,1,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1',null,0.7,2.5,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-0528',null,0.5,2.15,0.35,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-llama-70b',null,0.1,0.4,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-1.5b',
+ null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-32b',null,0.12,0.18,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.1-terminus',null,0.27,1,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.2',null,0.26,0.38,0.13,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash',393216,0.105,0.21,0.021,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-0731',null,0.14,0.28,0.05,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-0731:batch',
+ null,0.048,0.144,0.012,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-vision-exp',
+ null,0.2156,0.6468,0.00686,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-pro',393216,1.416,2.832,0.118,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-pro-0813',null,0.66,1.98,0.022,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash',null,0.21,0.84,0.0042,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash-1017',null,0.045,0.25,0.0025,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash-1017:batch',
+ null,0.011,0.2,0.002,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash-1214',null,0.15,0.6,0.003,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash:batch',null,0.011,0.2,0.002,null,null,null,null,null),
+('openrouter','devstral-small',null,0.06,0.12,null,null,null,null,null,null),
+('openrouter','dobby-mini-unhinged-plus-llama-3.1-8b',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','eleutherai/llemma_7b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','elorian/glimpse',null,0.6,3,0.06,null,null,null,null,null),
+('openrouter','essentialai/rnj-1-instruct',null,0.15,0.15,null,null,null,null,null,null),
+('openrouter','eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null),
+('openrouter','eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null),
+('openrouter','eva-qwen-2.5-72b',null,4,6,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-qwen-2.5-72b',null,0.9,1.2,null,null,null,null,null,null),
+('openrouter','fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','fireworks/ember-1',null,3,15,0.3,null,null,null,null,null),
+('openrouter','gemini-2.0-flash-001',null,0.1,0.4,0.025,0.1833,null,null,null,null),
+('openrouter','gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null),
+('openrouter','gemini-2.5-flash-lite-preview-06-17',null,0.1,0.4,null,null,null,null,null,null),
+('openrouter','gemini-2.5-flash-preview',null,0.15,0.6,0.0375,0.2333,null,null,null,null),
+('openrouter','gemini-2.5-flash-preview-05-20:thinking',
+ null,0.15,3.5,0.0375,0.2333,null,null,null,null),
+('openrouter','gemini-2.5-flash-preview:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,null),
+('openrouter','gemini-flash-1.5',null,0.075,0.3,0.01875,0.1583,null,null,null,null),
+('openrouter','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,0.0583,null,null,null,null),
+('openrouter','gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null),
+('openrouter','gemma-2-9b-it',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','glm-4-32b',null,0.24,0.24,null,null,null,null,null,null),
+('openrouter','glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null),
+('openrouter','glm-z1-32b',null,0.24,0.24,null,null,null,null,null,null),
+('openrouter','glm-z1-rumination-32b',null,0.24,0.24,null,null,null,null,null,null),
+('openrouter','goliath-120b',null,10,12.5,null,null,null,null,null,null),
+('openrouter','google/gemini-2.0-flash-001',null,0.1,0.4,null,null,null,null,null,null),
+('openrouter','google/gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash',null,0.3,2.5,0.03,0.083333,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-image',null,0.3,2.5,0.03,0.083333,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-lite',null,0.1,0.4,0.01,0.083333,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-lite-preview-09-2025',
+ null,0.1,0.4,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-lite:batch',null,0.05,0.2,0.01,0.041667,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-preview-09-2025',
+ null,0.3,2.5,0.075,0.383,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-preview:thinking',
+ null,0.15,3.5,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash:batch',null,0.15,1.25,0.03,0.041667,null,null,null,null),
+('openrouter','google/gemini-2.5-pro',
+ null,1.25,10,0.125,0.375,null,null,200000,'{2.5,15,0.25,null,null}'),
+('openrouter','google/gemini-2.5-pro-preview-03-25',null,1.25,10,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-pro:batch',
+ null,0.625,5,0.125,0.1875,null,null,200000,'{1.25,7.5,0.25,null,null}'),
+('openrouter','google/gemini-3-flash-preview',null,0.5,3,0.05,0.083333,null,null,null,null),
+('openrouter','google/gemini-3-flash-preview:batch',
+ null,0.25,1.5,null,0.041667,null,null,null,null),
+('openrouter','google/gemini-3-pro-image',null,2,12,0.2,0.375,null,null,null,null),
+('openrouter','google/gemini-3-pro-image-preview',null,2,12,0.2,0.375,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-image',null,0.5,3,null,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-image-preview',null,0.5,3,null,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-lite',null,0.25,1.5,0.025,0.083333,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-lite-image',null,0.25,1.5,null,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-lite:batch',
+ null,0.125,0.75,0.0125,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.1-pro-preview',
+ null,2,12,0.2,0.375,null,null,200000,'{4,18,0.4,null,null}'),
+('openrouter','google/gemini-3.1-pro-preview:batch',
+ null,1,6,null,0.1875,null,null,200000,'{2,9,null,null,null}'),
+('openrouter','google/gemini-3.5-flash',null,1.5,9,0.15,0.083333,null,null,null,null),
+('openrouter','google/gemini-3.5-flash-lite',null,0.3,2.5,0.03,0.083333,null,null,null,null),
+('openrouter','google/gemini-3.5-flash-lite:batch',
+ null,0.15,1.25,0.015,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.5-flash:batch',null,0.75,4.5,0.075,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.6-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.6-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.7-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.7-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.8-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
+('openrouter','google/gemini-3.8-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
+('openrouter','google/gemini-4-argon',null,2,10,0.1,0.1875,null,null,null,null),
+('openrouter','google/gemini-4-argon:batch',null,1,5,0.05,0.1875,null,null,null,null),
+('openrouter','google/gemini-4-neon',null,3,15,0.15,0.083333,null,null,null,null),
+('openrouter','google/gemini-4-neon:batch',null,1.5,7.5,0.075,0.083333,null,null,null,null),
+('openrouter','google/gemini-decision-1',null,0.1,0,null,null,null,null,null,null),
+('openrouter','google/gemini-flash-1.5',null,0.075,0.3,null,null,null,null,null,null),
+('openrouter','google/gemini-flash-1.5-8b',null,0.0375,0.15,null,null,null,null,null,null),
+('openrouter','google/gemini-nano-banana-2.1',null,1.5,7.5,null,null,null,null,null,null),
+('openrouter','google/gemini-omni-1.1-flash',null,1.5,9,null,null,null,null,null,null),
+('openrouter','google/gemini-omni-1.2-flash',null,1.5,9,null,null,null,null,null,null),
+('openrouter','google/gemini-pro',null,0.5,1.5,null,null,null,null,null,null),
+('openrouter','google/gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null),
+('openrouter','google/gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null),
+('openrouter','google/gemma-2-9b-it',null,0.07,0.07,null,null,null,null,null,null),
+('openrouter','google/gemma-3-12b-it',null,0.05,0.15,null,null,null,null,null,null),
+('openrouter','google/gemma-3-27b-it',null,0.08,0.35,0.04,null,null,null,null,null),
+('openrouter','google/gemma-3-4b-it',null,0.04,0.05,0.02,null,null,null,null,null),
+('openrouter','google/gemma-3n-e4b-it',null,0.06,0.12,null,null,null,null,null,null),
+('openrouter','google/gemma-4-26b-a4b-it',null,0.15,0.6,0.0425,null,null,null,null,null),
+('openrouter','google/gemma-4-31b-it',null,0.15,0.4,0.06,null,null,null,null,null),
+('openrouter','google/palm-2-chat-bison',null,1,2,null,null,null,null,null,null),
+('openrouter','google/palm-2-codechat-bison',null,1,2,null,null,null,null,null,null),
+('openrouter','gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null),
+('openrouter','gpt-4-1106-preview',null,10,30,null,null,null,null,null,null),
+('openrouter','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null),
+('openrouter','gpt-4o:extended',null,6,18,null,null,null,null,null,null),
+('openrouter','grok-2-1212',null,2,10,null,null,null,null,null,null),
+('openrouter','grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
+('openrouter','grok-3',null,3,15,0.75,null,null,null,null,null),
+('openrouter','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null),
+('openrouter','grok-beta',null,5,15,null,null,null,null,null,null),
+('openrouter','grok-vision-beta',null,5,15,null,null,null,null,null,null),
+('openrouter','gryphe/mythomax-l2-13b',null,0.08,0.11,null,null,null,null,null,null),
+('openrouter','hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null),
+('openrouter','heygen/heygen-decision-1',null,0.14,0,null,null,null,null,null,null),
+('openrouter','heygen/heygen-decision-1-turbo',null,0.09,0,null,null,null,null,null,null),
+('openrouter','ibm-granite/granite-4.0-h-micro',null,0.017,0.112,null,null,null,null,null,null),
+('openrouter','ibm-granite/granite-4.1-8b',null,0.05,0.1,null,null,null,null,null,null),
+('openrouter','ibm-granite/granite-4.2-8b',null,0.06,0.15,0.015,null,null,null,null,null),
+('openrouter','inception/mercury-2',null,0.25,0.75,0.025,null,null,null,null,null),
+('openrouter','inception/mercury-2.5',null,0.04,0.15,0.004,null,null,null,null,null),
+('openrouter','inception/mercury-3',null,0.1,0.35,0.01,null,null,null,null,null),
+('openrouter','inclusionai/ling-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null),
+('openrouter','inclusionai/ling-2.6-flash',null,0.01,0.03,0.002,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-flash',null,0.021,0.063,0.0042,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-flash-vl',null,0.06,0.18,0.012,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-tiny',null,0.015,0.045,0.003,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.1-flash',null,0.045,0.135,0.009,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.2-air',null,0.5,1,0.05,null,null,null,null,null),
+('openrouter','inclusionai/ring-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null),
+('openrouter','inference-net/schematron-v2-small',null,0.05,0.23,null,null,null,null,null,null),
+('openrouter','inference-net/schematron-v2-turbo',null,0.03,0.15,null,null,null,null,null,null),
+('openrouter','infermatic/mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','inflection/inflection-3-pi',null,2.5,10,null,null,null,null,null,null),
+('openrouter','inflection/inflection-3-productivity',null,2.5,10,null,null,null,null,null,null),
+('openrouter','jamba-1.6-large',null,2,8,null,null,null,null,null,null),
+('openrouter','jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null),
+('openrouter','jaredpalmer/kev-4b',null,0.042,0,null,null,null,null,null,null),
+('openrouter','jondurbin/airoboros-l2-70b',null,0.5,0.5,null,null,null,null,null,null),
+('openrouter','kwaipilot/kat-coder-pro-v2',null,0.3,1.2,0.06,null,null,null,null,null),
+('openrouter','l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null),
+('openrouter','latitudegames/wayfarer-large-70b-llama-3.3',
+ null,0.8,0.9,null,null,null,null,null,null),
+('openrouter','lfm-3b',null,0.02,0.02,null,null,null,null,null,null),
+('openrouter','lfm-40b',null,0.15,0.15,null,null,null,null,null,null),
+('openrouter','lfm-7b',null,0.01,0.01,null,null,null,null,null,null),
+('openrouter','liquid/d1-ultra',null,0.042,0,null,null,null,null,null,null),
+('openrouter','liquid/d1.2',null,0.02,0,null,null,null,null,null,null),
+('openrouter','liquid/d1.2-ultra',null,0.042,0,null,null,null,null,null,null),
+('openrouter','liquid/d1.3-ultra',null,0.042,0,null,null,null,null,null,null),
+('openrouter','liquid/lfm-2-24b-a2b',null,0.03,0.12,null,null,null,null,null,null),
+('openrouter','liquid/lfm-2.5-2.6b',null,0.35,0.5,0.04,null,null,null,null,null),
+('openrouter','liquid/lfm-2.5-24b-a2b',null,0.05,0.7,0.025,null,null,null,null,null),
+('openrouter','liquid/lfm-3-1.7b',null,0.08,0.2,0.02,null,null,null,null,null),
+('openrouter','liquid/lfm-3b',null,0.02,0.02,null,null,null,null,null,null),
+('openrouter','liquid/lfm-40b',null,0.15,0.15,null,null,null,null,null,null),
+('openrouter','liquid/lfm-7b',null,0.01,0.01,null,null,null,null,null,null),
+('openrouter','llama-3-lumimaid-70b',null,4,6,null,null,null,null,null,null),
+('openrouter','llama-3-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null),
+('openrouter','llama-3.1-405b',null,2,2,null,null,null,null,null,null),
+('openrouter','llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null),
+('openrouter','llama-3.1-lumimaid-70b',null,2.5,3,null,null,null,null,null,null),
+('openrouter','llama-3.1-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null),
+('openrouter','llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null),
+('openrouter','llama-3.1-nemotron-ultra-253b-v1',null,0.6,1.8,null,null,null,null,null,null),
+('openrouter','llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,null),
+('openrouter','llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','llama-3.2-90b-vision-instruct',null,1.2,1.2,null,null,null,null,null,null),
+('openrouter','llama-3.3-nemotron-super-49b-v1',null,0.13,0.4,null,null,null,null,null,null),
+('openrouter','llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null),
+('openrouter','llemma_7b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','maestro-reasoning',null,0.9,3.3,null,null,null,null,null,null),
+('openrouter','magistral-medium-2506',null,2,5,null,null,null,null,null,null),
+('openrouter','magistral-small-2506',null,0.5,1.5,null,null,null,null,null,null),
+('openrouter','magnum-72b',null,4,6,null,null,null,null,null,null),
+('openrouter','magnum-v2-72b',null,3,3,null,null,null,null,null,null),
+('openrouter','mancer/weaver',null,0.4,0.75,null,null,null,null,null,null),
+('openrouter','meituan/longcat-2.0',null,0.3,1.2,0.006,null,null,null,null,null),
+('openrouter','mercury-coder-small-beta',null,0.25,1,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-2-13b-chat',null,0.22,0.22,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-2-70b-chat',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3-70b-instruct',null,0.3,0.4,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3-8b-instruct',null,0.03,0.06,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-405b',null,2,2,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-70b-instruct',null,0.72,0.72,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-8b-instruct',null,0.05,0.08,0.025,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.2-11b-vision-instruct',
+ null,0.049,0.049,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.2-1b-instruct',null,0.027,0.201,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.2-3b-instruct',null,0.0509,0.335,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.2-90b-vision-instruct',
+ null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.3-70b-instruct',null,0.59,0.79,0.295,null,null,null,null,null),
+('openrouter','meta-llama/llama-4-maverick',null,0.35,1,0.17,null,null,null,null,null),
+('openrouter','meta-llama/llama-4-scout',null,0.1,0.3,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-3-8b',null,0.02,0.06,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-4-12b',null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','meta/muse-ember',null,0.1,0.5,0.004,0.125,null,null,null,null),
+('openrouter','meta/muse-ember-1.1',null,0.07,0.35,0.002,null,null,2.5,null,null),
+('openrouter','meta/muse-glimmer-30b',null,0.3,1.2,0.04,null,null,null,null,null),
+('openrouter','meta/muse-glimmer-30b:batch',null,0.24,0.96,0.032,null,null,null,null,null),
+('openrouter','meta/muse-spark-1.1',null,1.25,4.25,0.15,null,null,2.5,null,null),
+('openrouter','meta/muse-spark-1.2',null,1.25,4.25,0.15,null,null,2.5,null,null),
+('openrouter','meta/muse-spark-1.2-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null),
+('openrouter','meta/muse-spark-1.3',null,1.25,4.25,0.15,null,null,2.5,null,null),
+('openrouter','meta/muse-spark-1.3-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null),
+('openrouter','meta/muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null),
+('openrouter','meta/muse-wonder',null,4,20,0.2,null,null,2.5,null,null),
+('openrouter','microsoft/microsoft-decision-1',null,0.042,0,null,null,null,null,null,null),
+('openrouter','microsoft/microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','microsoft/phi-4',null,0.07,0.14,null,null,null,null,null,null),
+('openrouter','microsoft/phi-4-mini-instruct',null,0.08,0.35,null,null,null,null,null,null),
+('openrouter','microsoft/phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null),
+('openrouter','microsoft/wizardlm-2-7b',null,0.07,0.07,null,null,null,null,null,null),
+('openrouter','microsoft/wizardlm-2-8x22b',null,0.62,0.62,null,null,null,null,null,null),
+('openrouter','midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null),
+('openrouter','minimax-m1:extended',null,0.55,2.2,null,null,null,null,null,null),
+('openrouter','minimax/minimax-01',null,0.2,1.1,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m1',null,0.55,2.2,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2',null,0.255,1.02,0.03,null,null,null,null,null),
+('openrouter','minimax/minimax-m2-her',null,0.3,1.2,0.03,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.1',null,0.3,1.2,0.03,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.5',null,0.295,1.2,0.06,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.7',null,0.27,1.08,0.054,null,null,null,null,null),
+('openrouter','minimax/minimax-m3',null,0.3,1.2,0.06,null,null,null,null,null),
+('openrouter','minimax/minimax-m3.1-flash',null,0.15,0.6,0.015,null,null,null,null,null),
+('openrouter','minimax/minimax-m3:batch',null,0.224,0.88,0.0448,null,null,null,null,null),
+('openrouter','minimax/minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null),
+('openrouter','ministral-3b',null,0.04,0.04,null,null,null,null,null,null),
+('openrouter','ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct',null,0.028,0.054,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct-v0.1',null,0.11,0.19,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','mistral-medium',null,2.75,8.1,null,null,null,null,null,null),
+('openrouter','mistral-small',null,0.2,0.6,null,null,null,null,null,null),
+('openrouter','mistral-tiny',null,0.25,0.25,null,null,null,null,null,null),
+('openrouter','mistral/ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-2501',null,0.3,0.9,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-2508',null,0.3,0.9,0.03,null,null,null,null,null),
+('openrouter','mistralai/codestral-2508:batch',null,0.15,0.45,0.015,null,null,null,null,null),
+('openrouter','mistralai/codestral-mamba',null,0.25,0.25,null,null,null,null,null,null),
+('openrouter','mistralai/devstral-2512',null,0.4,2,0.04,null,null,null,null,null),
+('openrouter','mistralai/ministral-14b-2512',null,0.2,0.2,0.02,null,null,null,null,null),
+('openrouter','mistralai/ministral-3b',null,0.04,0.04,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-3b-2512',null,0.1,0.1,0.01,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b-2512',null,0.15,0.15,0.015,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b-2512:batch',null,0.075,0.075,0.0075,null,null,null,null,null),
+('openrouter','mistralai/mistral-7b-instruct',null,0.029,0.059,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-7b-instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-large',null,2,6,0.2,null,null,null,null,null),
+('openrouter','mistralai/mistral-large-2512',null,0.5,1.5,0.05,null,null,null,null,null),
+('openrouter','mistralai/mistral-large-2512:batch',null,0.25,0.75,0.025,null,null,null,null,null),
+('openrouter','mistralai/mistral-large-4-0',null,0.7,2.1,0.07,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium',null,2.75,8.1,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3',null,0.4,2,0.04,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3-5',null,1.5,7.5,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3-5:batch',null,0.75,3.75,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3.1',null,0.4,2,0.04,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3.1:batch',null,0.2,1,0.02,null,null,null,null,null),
+('openrouter','mistralai/mistral-nemo',null,0.15,0.15,0.015,null,null,null,null,null),
+('openrouter','mistralai/mistral-saba',null,0.2,0.6,0.02,null,null,null,null,null),
+('openrouter','mistralai/mistral-small',null,0.2,0.6,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-24b-instruct-2501',
+ null,0.05,0.08,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-2603',null,0.15,0.6,0.015,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-2603:batch',null,0.075,0.3,0.0075,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-3.1-24b-instruct',
+ null,0.351,0.555,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-3.2-24b-instruct',
+ null,0.1,0.3,0.01,null,null,null,null,null),
+('openrouter','mistralai/mistral-tiny',null,0.25,0.25,null,null,null,null,null,null),
+('openrouter','mistralai/mixtral-8x22b-instruct',null,2,6,0.2,null,null,null,null,null),
+('openrouter','mistralai/mixtral-8x7b-instruct',null,0.24,0.24,null,null,null,null,null,null),
+('openrouter','mistralai/pixtral-12b',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','mistralai/pixtral-large-2411',null,2,6,null,null,null,null,null,null),
+('openrouter','mistralai/voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null),
+('openrouter','mixtral-8x7b-instruct',null,0.08,0.24,null,null,null,null,null,null),
+('openrouter','mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','moondream/moondream3-preview',null,0.3,2.5,null,null,null,null,null,null),
+('openrouter','moondream/moondream3.1-9b-a2b',null,0.3,2.5,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2',null,0.57,2.3,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2-0905',null,0.6,2.5,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2-thinking',null,0.6,2.5,0.15,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.5',null,0.532,3.325,0.209,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.6',null,0.95,4,0.16,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.7-code',null,0.95,4,0.19,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3',null,3,15,0.3,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3.1-pro',null,2,10,0.2,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3:batch',null,0.917,6,0.226,null,null,null,null,null),
+('openrouter','morph/morph-v3-fast',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-fast:batch',null,0.4,0.6,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-large',null,0.9,1.9,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-large:batch',null,0.45,0.95,null,null,null,null,null,null),
+('openrouter','morph/reflex',null,0.042,0,0.002,null,null,null,null,null),
+('openrouter','mythalion-13b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-max',null,0.06,0,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-max-finance',null,0.06,0,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-v1.5',null,0.04,0,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-v2.0',null,0.06,0,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3-lumimaid-70b',null,3.375,4.5,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3.1-lumimaid-70b',null,1.5,2.25,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3.1-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null),
+('openrouter','neversleep/noromaid-20b',null,0.75,1.5,null,null,null,null,null,null),
+('openrouter','nex-agi/nex-n2.5-mini',null,0.025,0.1,0.0025,null,null,null,null,null),
+('openrouter','nex-agi/nex-n2.5-pro',null,0.075,0.25,0.015,null,null,null,null,null),
+('openrouter','noromaid-20b',null,1.25,2,null,null,null,null,null,null),
+('openrouter','nothingiisreal/mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-3-llama-3.1-405b',null,1,1,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-3-llama-3.1-70b',null,0.7,0.7,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-4-405b',null,1,3,0.2,null,null,null,null,null),
+('openrouter','nousresearch/hermes-4-70b',null,0.13,0.4,null,null,null,null,null,null),
+('openrouter','nousresearch/nous-hermes-2-mixtral-8x7b-dpo',
+ null,0.6,0.6,null,null,null,null,null,null),
+('openrouter','nousresearch/nous-hermes-llama2-13b',null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','nvidia/llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null),
+('openrouter','nvidia/llama-3.3-nemotron-super-49b-v1.5',
+ null,0.4,0.4,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3-nano-30b-a3b',null,0.06,0.24,0.012,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3-super-120b-a12b',null,0.08,0.45,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3-ultra-550b-a55b',null,0.6,2.4,0.12,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-content-safety',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-lightning',null,0.05,0.2,0.01,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-super-vl',null,0.15,0.5,0.02,null,null,null,null,null),
+('openrouter','nvidia/nemotron-nano-9b-v2',null,0.04,0.16,null,null,null,null,null,null),
+('openrouter','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null),
+('openrouter','openai/chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
+('openrouter','openai/codex-mini',null,1.5,6,0.375,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo',null,0.5,1.5,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-0613',null,1,2,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-16k',null,3,4,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-instruct',null,1.5,2,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo:batch',null,0.25,0.75,null,null,null,null,null,null),
+('openrouter','openai/gpt-4',null,30,60,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-1106-preview',null,10,30,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-32k',null,60,120,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-turbo',null,10,30,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-turbo:batch',null,5,15,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1',null,2,8,0.5,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-mini',null,0.4,1.6,0.1,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-mini:batch',null,0.2,0.8,0.05,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-nano',null,0.1,0.4,0.03,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-nano:batch',null,0.05,0.2,0.0125,null,null,null,null,null),
+('openrouter','openai/gpt-4.1:batch',null,1,4,0.25,null,null,null,null,null),
+('openrouter','openai/gpt-4.5-preview',null,75,150,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o',null,2.5,10,1.25,null,null,null,null,null),
+('openrouter','openai/gpt-4o-2024-05-13',null,5,15,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini',null,0.15,0.6,0.075,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini-search-preview',null,0.15,0.6,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini:batch',null,0.075,0.3,0.0375,null,null,null,null,null),
+('openrouter','openai/gpt-4o-search-preview',null,2.5,10,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o:batch',null,1.25,5,0.625,null,null,null,null,null),
+('openrouter','openai/gpt-4o:extended',null,6,18,null,null,null,null,null,null),
+('openrouter','openai/gpt-5',null,1.25,10,0.125,null,null,null,null,null),
+('openrouter','openai/gpt-5-image',null,10,10,1.25,null,null,null,null,null),
+('openrouter','openai/gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null),
+('openrouter','openai/gpt-5-mini',null,0.25,2,0.025,null,null,null,null,null),
+('openrouter','openai/gpt-5-mini:batch',null,0.125,1,0.0125,null,null,null,null,null),
+('openrouter','openai/gpt-5-nano',null,0.05,0.4,0.005,null,null,null,null,null),
+('openrouter','openai/gpt-5-nano:batch',null,0.025,0.2,0.0025,null,null,null,null,null),
+('openrouter','openai/gpt-5-pro',null,15,120,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-pro:batch',null,7.5,60,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.1',null,1.25,10,0.125,null,null,null,null,null),
+('openrouter','openai/gpt-5.1-codex-mini',null,0.25,2,0.03,null,null,null,null,null),
+('openrouter','openai/gpt-5.1:batch',null,0.625,5,0.0625,null,null,null,null,null),
+('openrouter','openai/gpt-5.2',null,1.75,14,0.175,null,null,null,null,null),
+('openrouter','openai/gpt-5.2-pro',null,21,168,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2-pro:batch',null,10.5,84,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2:batch',null,0.875,7,0.0875,null,null,null,null,null),
+('openrouter','openai/gpt-5.3-chat',null,1.75,14,0.175,null,null,null,null,null),
+('openrouter','openai/gpt-5.3-codex',null,1.75,14,0.175,null,null,null,null,null),
+('openrouter','openai/gpt-5.4',null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}'),
+('openrouter','openai/gpt-5.4-image-2',null,8,15,2,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-mini',null,0.75,4.5,0.075,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-mini:batch',null,0.375,2.25,0.0375,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-nano',null,0.2,1.25,0.02,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-nano:batch',null,0.1,0.625,0.01,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-pro',
+ null,30,180,null,null,null,null,272000,'{60,270,null,null,null}'),
+('openrouter','openai/gpt-5.4-pro:batch',
+ null,15,90,null,null,null,null,272000,'{30,135,null,null,null}'),
+('openrouter','openai/gpt-5.4:batch',
+ null,1.25,7.5,0.125,null,null,null,272000,'{2.5,11.25,0.25,null,null}'),
+('openrouter','openai/gpt-5.5',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}'),
+('openrouter','openai/gpt-5.5-pro',
+ null,30,180,null,null,null,null,272000,'{60,270,null,null,null}'),
+('openrouter','openai/gpt-5.5-pro:batch',
+ null,15,90,null,null,null,null,272000,'{30,135,null,null,null}'),
+('openrouter','openai/gpt-5.5:batch',
+ null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}'),
+('openrouter','openai/gpt-5.6-luna',
+ null,0.2,1.2,0.02,0.25,null,null,272000,'{0.4,1.8,0.04,0.5,null}'),
+('openrouter','openai/gpt-5.6-luna-pro',
+ null,0.2,1.2,0.02,0.25,null,null,272000,'{0.4,1.8,0.04,0.5,null}'),
+('openrouter','openai/gpt-5.6-luna-pro:batch',
+ null,0.1,0.6,0.01,0.125,null,null,272000,'{0.2,0.9,0.02,0.25,null}'),
+('openrouter','openai/gpt-5.6-luna:batch',
+ null,0.1,0.6,0.01,0.125,null,null,272000,'{0.2,0.9,0.02,0.25,null}'),
+('openrouter','openai/gpt-5.6-sol',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}'),
+('openrouter','openai/gpt-5.6-sol-pro',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}'),
+('openrouter','openai/gpt-5.6-sol-pro:batch',
+ null,2.5,15,0.25,3.125,null,null,272000,'{5,22.5,0.5,6.25,null}'),
+('openrouter','openai/gpt-5.6-sol:batch',
+ null,2.5,15,0.25,3.125,null,null,272000,'{5,22.5,0.5,6.25,null}'),
+('openrouter','openai/gpt-5.6-terra',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
+('openrouter','openai/gpt-5.6-terra-pro',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
+('openrouter','openai/gpt-5.6-terra-pro:batch',
+ null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}'),
+('openrouter','openai/gpt-5.6-terra:batch',null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}'),
+('openrouter','openai/gpt-5:batch',null,0.625,5,0.0625,null,null,null,null,null),
+('openrouter','openai/gpt-6-astra',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
+('openrouter','openai/gpt-6-astra-pro:batch',
+ null,5,25,0.5,6.25,null,null,272000,'{10,37.5,1,12.5,null}'),
+('openrouter','openai/gpt-6-astra:batch',
+ null,5,25,0.5,6.25,null,null,272000,'{10,37.5,1,12.5,null}'),
+('openrouter','openai/gpt-6-luna',
+ null,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}'),
+('openrouter','openai/gpt-6-luna-decisions',null,0.1,0,null,null,null,null,null,null),
+('openrouter','openai/gpt-6-luna:batch',
+ null,0.05,0.25,0.005,0.0625,null,10,272000,'{0.1,0.375,0.01,0.125,null}'),
+('openrouter','openai/gpt-6-sol',null,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}'),
+('openrouter','openai/gpt-6-sol:batch',null,1,5,0.1,1.25,null,10,272000,'{2,7.5,0.2,2.5,null}'),
+('openrouter','openai/gpt-6.1-sol',null,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
+('openrouter','openai/gpt-6.1-sol:batch',null,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}'),
+('openrouter','openai/gpt-6.1-terra',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}'),
+('openrouter','openai/gpt-6.1-terra-pro:batch',
+ null,0.5,2.5,0.025,0.625,null,null,272000,'{1,3.75,0.05,1.25,null}'),
+('openrouter','openai/gpt-6.1-terra:batch',
+ null,0.5,2.5,0.025,0.625,null,null,272000,'{1,3.75,0.05,1.25,null}'),
+('openrouter','openai/gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
+('openrouter','openai/gpt-6.3-astra:batch',null,4,20,0.2,5,null,10,272000,'{8,30,0.4,10,null}'),
+('openrouter','openai/gpt-audio',null,2.5,10,null,null,null,null,null,null),
+('openrouter','openai/gpt-audio-mini',null,0.6,2.4,null,null,null,null,null,null),
+('openrouter','openai/gpt-chat-latest',null,5,30,0.5,null,null,null,null,null),
+('openrouter','openai/gpt-oss-120b',null,0.1,0.5,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-120b:batch',null,0.0296,0.136,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-20b',null,0.03,0.14,0.009,null,null,null,null,null),
+('openrouter','openai/gpt-oss-20b:batch',null,0.024,0.112,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-safeguard-20b',null,0.075,0.3,0.0375,null,null,null,null,null),
+('openrouter','openai/o1',null,15,60,7.5,null,null,null,null,null),
+('openrouter','openai/o1-mini',null,1.1,4.4,null,null,null,null,null,null),
+('openrouter','openai/o1-pro',null,150,600,null,null,null,null,null,null),
+('openrouter','openai/o3',null,2,8,0.5,null,null,null,null,null),
+('openrouter','openai/o3-deep-research',null,10,40,2.5,null,null,null,null,null),
+('openrouter','openai/o3-mini',null,1.1,4.4,0.55,null,null,null,null,null),
+('openrouter','openai/o3-mini:batch',null,0.55,2.2,0.275,null,null,null,null,null),
+('openrouter','openai/o3-pro',null,20,80,null,null,null,null,null,null),
+('openrouter','openai/o3:batch',null,1,4,0.25,null,null,null,null,null),
+('openrouter','openai/o4-mini',null,1.1,4.4,0.275,null,null,null,null,null),
+('openrouter','openai/o4-mini-deep-research',null,2,8,0.5,null,null,null,null,null),
+('openrouter','openai/o4-mini:batch',null,0.55,2.2,0.1375,null,null,null,null,null),
+('openrouter','openchat/openchat-7b',null,0.07,0.07,null,null,null,null,null,null),
+('openrouter','openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null),
+('openrouter','particle-ai/particle-1',null,0.05,0.5,0.003,null,null,null,null,null),
+('openrouter','perceptron/perceptron-mk1',null,0.15,1.5,null,null,null,null,null,null),
+('openrouter','perceptron/perceptron-mk1.5',null,0.15,1.5,null,null,null,null,null,null),
+('openrouter','perplexity/llama-3.1-sonar-large-128k-online',
+ null,1,1,null,null,null,null,null,null),
+('openrouter','perplexity/llama-3.1-sonar-small-128k-online',
+ null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-flash-v1.2',null,0.01,0,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1-27b',null,0.04,0,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1.1-27b',null,0.02,0,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1.2',null,0.02,0,null,null,null,null,null,null),
+('openrouter','perplexity/r1-1776',null,2,8,null,null,null,null,null,null),
+('openrouter','perplexity/sonar',null,1,1,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-deep-research',null,2,8,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-pro',null,3,15,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-pro-search',null,3,15,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-reasoning',null,1,5,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-reasoning-pro',null,2,8,null,null,null,null,null,null),
+('openrouter','phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null),
+('openrouter','phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null),
+('openrouter','phi-4-reasoning-plus',null,0.07,0.35,null,null,null,null,null,null),
+('openrouter','pixtral-12b',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','pixtral-large-2411',null,2,6,null,null,null,null,null,null),
+('openrouter','poolside/laguna-s-2.1',null,0.09,0.18,0.009,null,null,null,null,null),
+('openrouter','poolside/laguna-xs-2.1',null,0.06,0.12,0.03,null,null,null,null,null),
+('openrouter','prime-intellect/intellect-3',null,0.2,1.1,null,null,null,null,null,null),
+('openrouter','prism-ml/ternary-bonsai-2-27b',null,0.075,0.5,0.0375,null,null,null,null,null),
+('openrouter','prism-ml/ternary-bonsai-2-9b',null,0.08,0.13,0.04,null,null,null,null,null),
+('openrouter','pygmalionai/mythalion-13b',null,0.5625,1.125,null,null,null,null,null,null),
+('openrouter','qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','qwen-max',null,1.6,6.4,0.64,null,null,null,null,null),
+('openrouter','qwen-turbo',null,0.05,0.2,0.02,null,null,null,null,null),
+('openrouter','qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null),
+('openrouter','qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-72b-instruct',null,0.36,0.4,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-7b-instruct',null,0.1,0.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-coder-32b-instruct',null,0.66,1,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-vl-72b-instruct',null,0.6,0.6,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen-max',null,1.6,6.4,null,null,null,null,null,null),
+('openrouter','qwen/qwen-plus',
+ null,0.26,0.78,0.052,0.325,null,null,256000,'{0.78,2.34,0.156,0.975,null}'),
+('openrouter','qwen/qwen-plus-2025-07-28',null,0.26,0.78,null,null,null,null,null,null),
+('openrouter','qwen/qwen-plus-2025-07-28:thinking',null,0.26,0.78,null,0.325,null,null,null,null),
+('openrouter','qwen/qwen-turbo',null,0.05,0.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-coder-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-vl-72b-instruct',null,0.8,1,0.4,null,null,null,null,null),
+('openrouter','qwen/qwen3-14b',null,0.1,0.22,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b',null,0.13,0.6,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b-2507',null,0.09,0.55,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b-thinking-2507',null,0.45,3.5,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b',null,0.12,0.5,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b-instruct-2507',null,0.09,0.3,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b-thinking-2507',null,0.08,0.4,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-32b',null,0.14,0.4,0.09,null,null,null,null,null),
+('openrouter','qwen/qwen3-8b',null,0.035,0.138,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder',null,0.3,1,0.1,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder-30b-a3b-instruct',null,0.07,0.28,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder-next',null,0.12,0.8,0.07,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder-plus',null,0.65,3.25,0.13,0.8125,null,null,null,null),
+('openrouter','qwen/qwen3-max',null,1.2,6,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-max-thinking',null,0.78,3.9,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-next-80b-a3b-instruct',null,0.09,1.1,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-next-80b-a3b-thinking',null,0.15,1.2,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-235b-a22b-instruct',null,0.21,1.9,0.1,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-235b-a22b-thinking',null,0.26,2.6,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-30b-a3b-instruct',null,0.2,0.7,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-30b-a3b-thinking',null,0.29,1,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-32b-instruct',null,0.104,0.416,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-8b-instruct',null,0.25,0.75,0.12,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-8b-thinking',null,0.117,1.365,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-122b-a10b',null,0.26,2.08,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-27b',null,0.195,1.56,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-35b-a3b',null,0.1625,1.3,0.05,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-397b-a17b',null,0.39,2.34,0.3,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-9b',null,0.1,0.15,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-flash-02-23',null,0.065,0.26,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-plus-02-15',
+ null,0.26,1.56,null,null,null,null,256000,'{0.325,1.95,null,null,null}'),
+('openrouter','qwen/qwen3.5-plus-20260420',
+ null,0.3,1.8,null,0.375,null,null,256000,'{0.375,2.25,null,0.46875,null}'),
+('openrouter','qwen/qwen3.6-27b',null,0.45,2.7,0.025,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-35b-a3b',null,0.1,0.95,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-flash',
+ null,0.1875,1.125,null,0.234375,null,null,256000,'{0.75,3,null,0.9375,null}'),
+('openrouter','qwen/qwen3.6-max-preview',null,1.04,6.24,null,1.3,null,null,null,null),
+('openrouter','qwen/qwen3.6-plus',
+ null,0.325,1.95,null,0.40625,null,null,256000,'{1.3,3.9,null,1.625,null}'),
+('openrouter','qwen/qwen3.7-max',null,1.475,4.425,0.295,1.84375,null,null,null,null),
+('openrouter','qwen/qwen3.7-plus',
+ null,0.32,1.28,0.064,0.4,null,null,256000,'{0.96,3.84,0.192,1.2,null}'),
+('openrouter','qwen/qwen3.7-plus:batch',null,0.23,0.92,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-2.4t-a95b',null,2,6,0.25,2.5,null,null,null,null),
+('openrouter','qwen/qwen3.8-27b',null,0.425,2.55,0.085,0.53125,null,null,null,null),
+('openrouter','qwen/qwen3.8-27b:batch',null,0.16,2,0.04,0.2,null,null,null,null),
+('openrouter','qwen/qwen3.8-flash',null,0.15,0.47,0.016,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-max-0902',null,2,6,0.25,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-max-prime',null,4,12,0.5,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-omni-flash',null,0.15,0.47,0.016,null,null,null,null,null),
+('openrouter','qwen/qwen4-35b-a3b',null,0.06,0.36,0.003,null,null,null,null,null),
+('openrouter','qwen/qwq-32b',null,0.15,0.2,null,null,null,null,null,null),
+('openrouter','qwen/qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null),
+('openrouter','qwq-32b',null,0.15,0.2,null,null,null,null,null,null),
+('openrouter','qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null),
+('openrouter','r1-1776',null,2,8,null,null,null,null,null,null),
+('openrouter','raifle/sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null),
+('openrouter','reflection/beam-1.0-501b-a23b',null,0.4,1.2,0.04,null,null,null,null,null),
+('openrouter','rekaai/reka-edge',null,0.1,0.1,null,null,null,null,null,null),
+('openrouter','rekaai/reka-flash-3',null,0.1,0.2,null,null,null,null,null,null),
+('openrouter','relace/relace-apply-3',null,0.85,1.25,null,null,null,null,null,null),
+('openrouter','relace/relace-search',null,1,3,null,null,null,null,null,null),
+('openrouter','respan/span-01',null,0.02,0,null,null,null,null,null,null),
+('openrouter','respan/span-02',null,0.01,0,null,null,null,null,null,null),
+('openrouter','ricursiveai/ripple-65b-preview',null,0.2,0.6,0.05,null,null,null,null,null),
+('openrouter','sakana/fugu-max',null,2,6,0.25,null,null,null,null,null),
+('openrouter','sakana/fugu-ultra',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}'),
+('openrouter','sakana/sakana-namazu',null,0.95,4,0.15,null,null,null,null,null),
+('openrouter','sao10k/fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','sao10k/l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null),
+('openrouter','sao10k/l3-lunaris-8b',null,0.04,0.05,null,null,null,null,null,null),
+('openrouter','sao10k/l3.1-70b-hanami-x1',null,3,3,null,null,null,null,null,null),
+('openrouter','sao10k/l3.1-euryale-70b',null,0.85,0.85,null,null,null,null,null,null),
+('openrouter','sao10k/l3.3-euryale-70b',null,0.65,0.75,null,null,null,null,null,null),
+('openrouter','scaledown/classify-1',null,0.04,0,null,null,null,null,null,null),
+('openrouter','scaledown/extract',null,0.04,0,null,null,null,null,null,null),
+('openrouter','scaledown/summarize',null,0.04,0,null,null,null,null,null,null),
+('openrouter','scb10x/llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null),
+('openrouter','scb10x/llama3.1-typhoon2-8b-instruct',null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','sonar-reasoning',null,1,5,null,null,null,null,null,null),
+('openrouter','sophosympatheia/midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null),
+('openrouter','sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null),
+('openrouter','spotlight',null,0.18,0.18,null,null,null,null,null,null),
+('openrouter','steelskull/l3.3-electra-r1-70b',null,0.7,0.95,null,null,null,null,null,null),
+('openrouter','stepfun/step-3.5-flash',null,0.1,0.3,0.02,null,null,null,null,null),
+('openrouter','stepfun/step-3.7-flash',null,0.2,1.15,0.04,null,null,null,null,null),
+('openrouter','stepfun/step-5',null,1,2.7,0.1,null,null,null,null,null),
+('openrouter','stepfun/step-5-preview',null,1,2.7,0.1,null,null,null,null,null),
+('openrouter','switchpoint/router',null,0.85,3.4,null,null,null,null,null,null),
+('openrouter','tencent/hunyuan-a13b-instruct',null,0.14,0.57,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-1.8b',null,0.044,0.177,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-30b-a3b',null,0.074,0.295,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-7b',null,0.074,0.295,null,null,null,null,null,null),
+('openrouter','tencent/hy3-preview',null,0.18,0.6,0.06,null,null,null,null,null),
+('openrouter','tencent/hy4',null,0.417,1.2505,0.021,null,null,null,null,null),
+('openrouter','thedrummer/anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null),
+('openrouter','thedrummer/cydonia-24b-v4.1',null,0.3,0.5,0.15,null,null,null,null,null),
+('openrouter','thedrummer/rocinante-12b',null,0.25,0.5,null,null,null,null,null,null),
+('openrouter','thedrummer/skyfall-36b-v2',null,0.55,0.8,0.25,null,null,null,null,null),
+('openrouter','thedrummer/unslopnemo-12b',null,0.4,0.4,null,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling',null,1,4.05,0.17,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling-small',null,0.45,1.2,0.1,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling-small:batch',null,0.36,0.96,0.08,null,null,null,null,null),
+('openrouter','togethercomputer/tev1-4b-experimental',null,0.042,0,null,null,null,null,null,null),
+('openrouter','toppy-m-7b',null,0.8,1.2,null,null,null,null,null,null),
+('openrouter','typesafe/jev-1.13',null,0.042,0,null,null,null,null,null,null),
+('openrouter','typesafe/jev-1.14',null,0.042,0,null,null,null,null,null,null),
+('openrouter','unbiased/pareto-26.10',null,0.8,3.2,0.03,null,null,null,null,null),
+('openrouter','unbiased/pareto-26.9',null,2.5,7.5,0.25,null,null,null,null,null),
+('openrouter','undi95/remm-slerp-l2-13b',null,0.35,0.65,null,null,null,null,null,null),
+('openrouter','undi95/toppy-m-7b',null,0.07,0.07,null,null,null,null,null,null),
+('openrouter','upstage/solar-decide',null,0.05,0,null,null,null,null,null,null),
+('openrouter','upstage/solar-decide-flash',null,0.05,0,null,null,null,null,null,null),
+('openrouter','upstage/solar-mini4',null,0.05,0.2,0.005,null,null,null,null,null),
+('openrouter','upstage/solar-pro-3',null,0.15,0.6,0.015,null,null,null,null,null),
+('openrouter','upstage/solar-pro4',null,0.15,0.6,0.03,null,null,null,null,null),
+('openrouter','valkyrie-49b-v1',null,0.5,0.8,null,null,null,null,null,null),
+('openrouter','virtuoso-medium-v2',null,0.5,0.8,null,null,null,null,null,null),
+('openrouter','writer/palmyra-x5',null,0.6,6,null,null,null,null,null,null),
+('openrouter','x-ai/grok-2-1212',null,2,10,null,null,null,null,null,null),
+('openrouter','x-ai/grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
+('openrouter','x-ai/grok-3-beta',null,3,15,null,null,null,null,null,null),
+('openrouter','x-ai/grok-3-mini-beta',null,0.3,0.5,null,null,null,null,null,null),
+('openrouter','x-ai/grok-4-fast',null,0.2,0.5,0.05,null,null,null,128000,'{0.4,1,null,null,null}'),
+('openrouter','x-ai/grok-4.20',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('openrouter','x-ai/grok-4.20-multi-agent',
+ null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('openrouter','x-ai/grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
+('openrouter','x-ai/grok-4.3:batch',null,1,2,0.16,null,null,null,200000,'{2,4,0.32,null,null}'),
+('openrouter','x-ai/grok-4.5',null,2,6,0.3,null,null,null,200000,'{4,12,0.6,null,null}'),
+('openrouter','x-ai/grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
+('openrouter','x-ai/grok-4.6:batch',
+ null,1.6,4.8,0.4,null,null,null,200000,'{3.2,9.6,0.8,null,null}'),
+('openrouter','x-ai/grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
+('openrouter','x-ai/grok-4.7:batch',
+ null,1.6,4.8,0.4,null,null,null,200000,'{3.2,9.6,0.8,null,null}'),
+('openrouter','x-ai/grok-beta',null,5,15,null,null,null,null,null,null),
+('openrouter','x-ai/grok-build-0.1',null,1,2,0.2,null,null,null,200000,'{2,4,0.4,null,null}'),
+('openrouter','x-ai/grok-code-fast-1',null,0.2,1.5,0.02,null,null,null,null,null),
+('openrouter','x-ai/grok-vision-beta',null,5,15,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2-flash',null,0.1,0.3,0.01,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.5',null,0.4,2,0.08,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.5-pro',null,0.435,0.87,0.0036,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-flash',null,0.14,0.28,0.0028,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-pro',null,0.435,0.87,0.0036,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-pro-ultraspeed',null,4.35,8.7,0.036,null,null,null,null,null),
+('openrouter','xwin-lm/xwin-lm-70b',null,3.75,3.75,null,null,null,null,null,null),
+('openrouter','yi-large',null,3,3,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5',null,0.6,2.2,0.11,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5-air',null,0.2,1.1,0.03,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5v',null,0.6,1.8,0.11,null,null,null,null,null),
+('openrouter','z-ai/glm-4.6',null,0.6,2.2,0.11,null,null,null,null,null),
+('openrouter','z-ai/glm-4.6v',null,0.3,0.9,0.05,null,null,null,null,null),
+('openrouter','z-ai/glm-4.7',null,0.6,2.2,0.11,null,null,null,null,null),
+('openrouter','z-ai/glm-4.7-flash',null,0.0605,0.4,0.01,null,null,null,null,null),
+('openrouter','z-ai/glm-5',null,1,3.2,0.2,null,null,null,null,null),
+('openrouter','z-ai/glm-5-turbo',null,1.2,4,0.24,null,null,null,null,null),
+('openrouter','z-ai/glm-5.1',null,1.4,4.4,0.26,null,null,null,null,null),
+('openrouter','z-ai/glm-5.2',null,1.4,4.4,0.26,null,null,null,null,null),
+('openrouter','z-ai/glm-5.2:batch',null,0.623,1.271,0.21,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3',null,1.4,4.4,0.26,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flash',null,0.15,0.5,0.03,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flash:batch',null,0.061,0.124,0.026,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flashx',null,0.37,1.25,0.075,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flashx-legal',null,0.37,1.25,0.075,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-prime',null,2.8,8.8,0.56,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3:batch',null,0.45,2,0.1,null,null,null,null,null),
+('openrouter','z-ai/glm-5.4',null,1.4,4.4,0.26,null,null,null,null,null),
+('openrouter','z-ai/glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null),
+('openrouter','~anthropic/claude-fable-latest',null,10,50,0.25,12.5,null,null,null,null),
+('openrouter','~anthropic/claude-haiku-latest',
+ null,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
+('openrouter','~anthropic/claude-opus-latest',null,4,20,0.2,5,null,null,null,null),
+('openrouter','~anthropic/claude-sonnet-latest',null,2,10,0.1,2.5,null,null,null,null),
+('openrouter','~deepseek/deepseek-flash-latest',null,0.05,0.15,0.012,null,null,null,null,null),
+('openrouter','~deepseek/deepseek-pro-latest',null,0.225,8,0.23,null,null,null,null,null),
+('openrouter','~deepseek/deepseek-v4-flash-latest',
+ null,0.00688,0.12,0.00336,null,null,null,null,null),
+('openrouter','~google/gemini-flash-latest',null,0.75,3.75,0.075,0.041667,null,null,null,null),
+('openrouter','~google/gemini-pro-latest',null,2,10,0.1,0.1875,null,null,null,null),
+('openrouter','~moonshotai/kimi-latest',null,0.239,11.936,0.21,null,null,null,null,null),
+('openrouter','~openai/gpt-astra-latest',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
+('openrouter','~openai/gpt-latest',null,5,30,0.5,null,null,null,null,null),
+('openrouter','~openai/gpt-luna-latest',
+ null,0.1,0.5,0.01,0.125,null,null,272000,'{0.2,0.75,0.02,0.25,null}'),
+('openrouter','~openai/gpt-mini-latest',null,0.75,4.5,0.075,null,null,null,null,null),
+('openrouter','~openai/gpt-sol-latest',null,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}'),
+('openrouter','~openai/gpt-terra-latest',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
+('openrouter','~unbiased/pareto-latest',null,0.8,3.2,0.03,null,null,null,null,null),
+('openrouter','~x-ai/grok-latest',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
+('openrouter','~z-ai/glm-flash-latest',null,0.048,0.2,0.006,null,null,null,null,null),
+('openrouter','~z-ai/glm-latest',null,0.042,6,0.026,null,null,null,null,null),
+('together','Austism/chronos-hermes-13b',null,0.3,0.3,null,null,null,null,null,null),
+('together','Gryphe/MythoMax-L2-13b',null,0.3,0.3,null,null,null,null,null,null),
+('together','MiniMaxAI/MiniMax-M3',524288,0.3,1.2,0.06,null,null,null,null,null),
+('together','MiniMaxAI/MiniMax-M3.1-Flash',1048576,0.15,0.6,0.015,null,null,null,null,null),
+('together','Nexusflow/NexusRaven-V2-13B',null,0.3,0.3,null,null,null,null,null,null),
+('together','NousResearch/Nous-Capybara-7B-V1p9',null,0.2,0.2,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-DPO',
+ null,0.9,0.9,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-SFT',
+ null,0.9,0.9,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-2-Yi-34B',null,0.8,0.8,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-Llama2-13b',null,0.225,0.225,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-llama-2-7b',null,0.2,0.2,null,null,null,null,null,null),
+('together','Open-Orca/Mistral-7B-OpenOrca',null,0.2,0.2,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-0.5B',null,0.1,0.1,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-1.8B',null,0.1,0.1,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-14B',null,0.3,0.3,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-4B',null,0.1,0.1,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-72B',null,0.9,0.9,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','Qwen/Qwen3.5-9B',262144,0.17,0.25,null,null,null,null,null,null),
+('together','Qwen/Qwen3.6-Plus',1000000,0.5,3,null,null,null,null,null,null),
+('together','Qwen/Qwen3.7-Max',1000000,2.5,7.5,0.5,null,null,null,null,null),
+('together','Qwen/Qwen3.7-Plus',1000000,0.32,1.28,null,null,null,null,null,null),
+('together','Qwen/Qwen3.8-2.4T-A95B',1010000,2,6,0.5,null,null,null,null,null),
+('together','Qwen/Qwen3.8-Flash',1000000,0.15,0.47,null,null,null,null,null,null),
+('together','Qwen/Qwen4-Max',1000000,1.425,4.275,0.07125,null,null,null,null,null),
+('together','Undi95/ReMM-SLERP-L2-13B',null,0.3,0.3,null,null,null,null,null,null),
+('together','Undi95/Toppy-M-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','WizardLM/WizardLM-13B-V1.2',null,0.3,0.3,null,null,null,null,null,null),
+('together','allenai/OLMo-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','codellama/CodeLlama-13b-Instruct-hf',null,0.225,0.225,null,null,null,null,null,null),
+('together','codellama/CodeLlama-34b-Instruct-hf',null,0.776,0.776,null,null,null,null,null,null),
+('together','codellama/CodeLlama-70b-Instruct-hf',null,0.9,0.9,null,null,null,null,null,null),
+('together','codellama/CodeLlama-7b-Instruct-hf',null,0.2,0.2,null,null,null,null,null,null),
+('together','deepseek-ai/DeepSeek-V4-Pro-0813',1048576,1.32,3.96,0.13,null,null,null,null,null),
+('together','deepseek-ai/DeepSeek-V4.1-Flash',1048576,0.3,1.2,0.006,null,null,null,null,null),
+('together','deepseek-ai/DeepSeek-V4.1-Flash-1017-fast',
+ 1048576,0.6,2.4,0.012,null,null,null,null,null),
+('together','deepseek-ai/deepseek-coder-33b-instruct',null,0.8,0.8,null,null,null,null,null,null),
+('together','elorian-labs/glimpse-1.0',262144,0.6,3,0.06,null,null,null,null,null),
+('together','garage-bAInd/Platypus2-70B-instruct',null,0.9,0.9,null,null,null,null,null,null),
+('together','google/gemma-2b',null,0.1,0.1,null,null,null,null,null,null),
+('together','google/gemma-7b',null,0.2,0.2,null,null,null,null,null,null),
+('together','lmsys/vicuna-13b-v1.5',null,0.3,0.3,null,null,null,null,null,null),
+('together','lmsys/vicuna-7b-v1.5',null,0.2,0.2,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-13b-chat-hf',null,0.225,0.225,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-7b-chat-hf',null,0.2,0.2,null,null,null,null,null,null),
+('together','meta-llama/Llama-3-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null),
+('together','meta-llama/Llama-3-8b-chat-hf',null,0.2,0.2,null,null,null,null,null,null),
+('together','meta-llama/Llama-3.3-70B-Instruct-Turbo',
+ 131072,0.88,0.88,null,null,null,null,null,null),
+('together','meta-llama/Llama-4-Maverick-17B-128E-Instruct-FP8',
+ null,0.27,0.85,null,null,null,null,null,null),
+('together','meta-llama/Llama-4-Scout-17B-16E-Instruct',
+ 1048576,0.18,0.59,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3-70B-Instruct-Lite',
+ null,0.54,0.54,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3-70B-Instruct-Turbo',
+ null,0.88,0.88,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3-8B-Instruct-Lite',null,0.1,0.1,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3-8B-Instruct-Turbo',
+ null,0.18,0.18,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3.1-405B-Instruct-Turbo',
+ null,3.5,3.5,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3.1-70B-Instruct-Turbo',
+ 131072,0.88,0.88,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3.1-8B-Instruct-Turbo',
+ 131072,0.18,0.18,null,null,null,null,null,null),
+('together','meta-llama/Meta-Llama-3.3-70B-Instruct-Turbo',
+ null,0.88,0.88,null,null,null,null,null,null),
+('together','meta-models/Muse-Glimmer-30B',131072,0.35,1.5,0.04,null,null,null,null,null),
+('together','meta-models/Muse-Spark-Open-816B-A42B',
+ 1048576,1.25,4.25,0.15,null,null,null,null,null),
+('together','microsoft/WizardLM-2-8x22B',null,1.2,1.2,null,null,null,null,null,null),
+('together','microsoft/phi-2',null,0.1,0.1,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-Instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-Instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-v0.1',null,0.2,0.2,null,null,null,null,null,null),
+('together','mistralai/Mixtral-8x22B-Instruct-v0.1',null,2.4,2.4,null,null,null,null,null,null),
+('together','mistralai/Mixtral-8x7B-Instruct-v0.1',32768,0.9,0.9,null,null,null,null,null,null),
+('together','mistralai/Mixtral-8x7B-v0.1',null,0.9,0.9,null,null,null,null,null,null),
+('together','moonshotai/Kimi-K3',1048576,3,15,0.3,null,null,null,null,null),
+('together','moonshotai/Kimi-K3.1-Pro',1048576,2,10,0.2,null,null,null,null,null),
+('together','nvidia/NVIDIA-Nemotron-3.5-Super-VL',262144,0.15,0.5,0.02,null,null,null,null,null),
+('together','openai/gpt-oss-120b',131072,0.15,0.6,null,null,null,null,null,null),
+('together','openchat/openchat-3.5-1210',null,0.2,0.2,null,null,null,null,null,null),
+('together','reflection/Beam-1.0-501B-A23B',1048576,0.4,1.2,0.04,null,null,null,null,null),
+('together','ricursive-ai/Ripple-65B-Preview',131072,0.2,0.6,0.02,null,null,null,null,null),
+('together','snorkelai/Snorkel-Mistral-PairRM-DPO',null,0.2,0.2,null,null,null,null,null,null),
+('together','stepfun-ai/Step-5',1048576,1,2.7,0.1,null,null,null,null,null),
+('together','teknium/OpenHermes-2-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','teknium/OpenHermes-2p5-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','tencent/Hy4',1048576,0.834,2.501,0.042,null,null,null,null,null),
+('together','thinkingmachines/Inkling',524288,1,4.05,0.17,null,null,null,null,null),
+('together','thinkingmachines/Inkling-2-Small',1048576,0.3,1,0.03,null,null,null,null,null),
+('together','together/Tev1-4B-experimental',null,0.042,0,null,null,null,null,null,null),
+('together','togethercomputer/GPT-JT-Moderation-6B',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/Llama-2-7B-32K-Instruct',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-7B-Base',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-7B-Chat',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-7B-Instruct',
+ null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-Base-3B-v1',
+ null,0.1,0.1,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-Chat-3B-v1',
+ null,0.1,0.1,null,null,null,null,null,null),
+('together','togethercomputer/RedPajama-INCITE-Instruct-3B-v1',
+ null,0.1,0.1,null,null,null,null,null,null),
+('together','togethercomputer/StripedHyena-Hessian-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/StripedHyena-Nous-7B',null,0.2,0.2,null,null,null,null,null,null),
+('together','togethercomputer/alpaca-7b',null,0.2,0.2,null,null,null,null,null,null),
+('together','upstage/SOLAR-10.7B-Instruct-v1.0',null,0.3,0.3,null,null,null,null,null,null),
+('together','zai-org/GLM-5.2',128000,1.4,4.4,0.26,null,null,null,null,null),
+('together','zai-org/GLM-5.3',128000,1.4,4.4,0.26,null,null,null,null,null),
+('together','zai-org/GLM-5.3-Flash',128000,0.15,0.5,0.03,null,null,null,null,null),
+('together','zero-one-ai/Yi-34B',null,0.8,0.8,null,null,null,null,null,null),
+('together','zero-one-ai/Yi-6B',null,0.2,0.2,null,null,null,null,null,null),
+('xai','grok-2-1212',null,2,10,null,null,null,null,null,null),
+('xai','grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
+('xai','grok-3',null,3,15,0.75,null,null,null,null,null),
+('xai','grok-3-fast',null,5,25,1.25,null,null,null,null,null),
+('xai','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null),
+('xai','grok-3-mini-fast',null,0.6,4,0.15,null,null,null,null,null),
+('xai','grok-4-0709',null,3,15,0.75,null,null,null,null,null),
+('xai','grok-4-1-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
+('xai','grok-4-1-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
+('xai','grok-4-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
+('xai','grok-4-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
+('xai','grok-4.20',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
+('xai','grok-4.20-multi-agent-0309',
+ 1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
+('xai','grok-4.3',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
+('xai','grok-4.5',500000,2,6,0.3,null,null,null,199999,'{4,12,0.6,null,null}'),
+('xai','grok-4.6',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}'),
+('xai','grok-4.7',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}'),
+('xai','grok-build-0.1',256000,1,2,0.2,null,null,null,199999,'{2,4,0.4,null,null}'),
+('xai','grok-code-fast-1',256000,0.2,1.5,0.02,null,null,null,null,null)
+) as v (provider, model, most, p1, p2, p3, p4, p5, search, tier, tier_prices);
+reset role;
+commit;
+
+-- ---- sql/idempotent/382_gateway_callers.sql ----
+
+begin;
+-- Who calls the gateway: an agent with its key, or a task with a token that lasts as long as its
+-- lease. A token is derived from the lease, so nothing is stored and no sidecar holds a secret.
+
+create or replace function devart_private.gateway_token_secret(p_sealed_lease uuid)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select sha256('gateway'::bytea || k.secret || uuid_send(p_sealed_lease))
+        from devart_private.lease_key k);
+end
+$$;
+
+-- The key with which a task calls the gateway. It is valid until the lease ends, and for nothing
+-- else. Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
+create or replace function devart.gateway_token(task_id uuid, lease_token uuid)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_sealed uuid := devart_private.seal_lease_token(gateway_token.lease_token);
+    v_is_operator boolean := not devart_private.is_api_caller();
+begin
+    if not exists (
+        select from devart.tasks t
+        where t.id = gateway_token.task_id and t.lease_token = v_sealed
+          and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+    ) and (v_is_operator or devart.my_agent_id() is not null) then
+        perform devart_private.refuse_argument(
+            'lease_token', 'is not the current lease of the task', '55P03');
+    end if;
+    if not v_is_operator and not (
+        devart.is_my_task_in_progress(gateway_token.task_id) and exists (
+            select from devart.tasks t
+            where t.id = gateway_token.task_id and t.lease_token = v_sealed)
+    ) then
+        raise exception 'only the agent that works on the task may do this' using errcode = '42501';
+    end if;
+    return format('dvg_%s_%s', replace(gateway_token.task_id::text, '-', ''),
+        encode(devart_private.gateway_token_secret(v_sealed), 'hex'));
+end
+$$;
+
+-- Authenticates a task token (p_task_id and its secret) or an agent key (p_key_id and its SHA-256).
+-- All nulls if it is not valid now. Locks the task, which comes first in the lock order.
+create or replace function devart_private.gateway_caller(
+    p_task_id uuid, p_key_id text, p_secret bytea,
+    out agent_id uuid, out attempt int, out retry_count int
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_task_id is null then
+        select a.id into agent_id
+        from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
+        where k.key_id = p_key_id and devart.constant_time_equals(k.key_sha256, p_secret)
+          and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+          and a.status <> 'DEACTIVATED';
+        return;
+    end if;
+    select t.agent_id, t.attempt, t.retry_count into agent_id, attempt, retry_count
+    from devart.tasks t
+    where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+      and devart.constant_time_equals(devart_private.gateway_token_secret(t.lease_token), p_secret)
+    for no key update;
+end
+$$;
+
+-- The models that are not disabled, as an array; null if the caller's key is not valid.
+create or replace function devart_private.gateway_models(
+    p_task_id uuid, p_key_id text, p_secret bytea
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+        return null;
+    end if;
+    return (
+        select coalesce(jsonb_agg(jsonb_build_object(
+            'name', s.name, 'provider', m.provider, 'upstream', m.upstream,
+            'created_at', m.created_at) order by s.name), '[]')
+        from devart.models m join devart.service_registry s on s.id = m.id
+        where s.status <> 'DISABLED');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/384_model_bodies.sql ----
+
+begin;
+-- Requests and responses of model calls: storing them without repeating messages, reading them, and
+-- their retention.
+
+-- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
+-- first to last, so calls that share some cannot deadlock.
+create or replace function devart_private.store_chain(
+    p_day date, p_owner_id uuid, p_digests uuid[], p_contents text[]
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_known int := cardinality(p_digests);
+begin
+    while v_known > 0 loop
+        perform from devart_private.model_messages m
+        where m.day = p_day and m.owner_id = p_owner_id and m.digest = p_digests[v_known];
+        exit when found;
+        v_known := v_known - 1;
+    end loop;
+    if v_known < cardinality(p_digests) then
+        insert into devart_private.model_messages (day, owner_id, digest, previous, content)
+        select p_day, p_owner_id, p_digests[v_known + u.n], p_digests[v_known + u.n - 1], u.content
+        from unnest(p_contents[v_known + 1:]) with ordinality as u (content, n)
+        on conflict do nothing;
+    end if;
+    return v_known;
+end
+$$;
+
+-- The parts of a chain, first to last, separated by commas.
+create or replace function devart_private.read_chain(p_day date, p_owner_id uuid, p_last uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive chain (previous, content, depth) as (
+        select p_last, null::text, 0
+        union all
+        select p.previous, p.content, c.depth + 1 from chain c
+        -- With a limit, so that each part is looked up by its key.
+        cross join lateral (
+            select m.previous, m.content from devart_private.model_messages m
+            where m.day = p_day and m.owner_id = p_owner_id and m.digest = c.previous limit 1) p
+    )
+    select string_agg(c.content, ',' order by c.depth desc) from chain c
+$$;
+
+-- The request and response of a model call, for a caller who may see the call; of a replayed call,
+-- those of the original. The response is in the route's non-streamed format. known_messages: how
+-- many of the request's first messages an earlier call had already. No row while the call runs, if
+-- record_model_bodies was off, or after retention_days_model_bodies.
+create or replace function devart.model_call_bodies(call_id uuid)
+returns table (request json, response json, known_messages int)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select
+        ('{' || concat_ws(',',
+            devart_private.read_chain(b.day, o.id, b.members),
+            case c.route when 'responses' then '"input":[' else '"messages":[' end
+                || devart_private.read_chain(b.day, o.id, b.messages) || ']'
+        ) || '}')::json,
+        b.response::json, b.known_messages
+    from devart.model_calls c
+    join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
+    cross join lateral coalesce(c.task_id, c.agent_id) as o (id)
+    where c.id = model_call_bodies.call_id
+      and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
+           or devart.is_my_task(c.task_id));
+end
+$$;
+
+-- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
+create or replace function devart_private.forget_bodies_of_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    with gone as (
+        delete from devart_private.model_bodies b
+        using devart.model_calls c
+        where c.task_id = any (array(select o.id from old_tasks o)) and b.call_id = c.id
+        returning b.day, c.task_id
+    )
+    delete from devart_private.model_messages m
+    where (m.day, m.owner_id) in (select g.day, g.task_id from gone g);
+    return null;
+end
+$$;
+
+create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_bodies_of_tasks();
+
+-- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
+-- messages, and of calls older than retention_days_tasks. Returns how many.
+create or replace function devart_private.forget_old_model_calls(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_calls_from timestamptz;
+    v_day date;
+    v_bodies int;
+    v_messages int := 0;
+    v_calls int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    v_calls_from := devart_private.retention_begin('retention_days_tasks');
+    v_day := (greatest(v_calls_from, devart_private.retention_begin('retention_days_model_bodies'),
+        'epoch') at time zone 'UTC')::date;
+    delete from devart_private.model_bodies b where b.call_id = any (array(
+        select o.call_id from devart_private.model_bodies o
+        where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
+        order by o.call_id limit p_limit));
+    get diagnostics v_bodies = row_count;
+    -- Only when no body refers to them any more.
+    if v_bodies < p_limit then
+        delete from devart_private.model_messages m where m.ctid = any (array(
+            select o.ctid from devart_private.model_messages o
+            where o.day < v_day order by o.day limit p_limit));
+        get diagnostics v_messages = row_count;
+    end if;
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
+        order by o.id limit p_limit));
+    get diagnostics v_calls = row_count;
+    return v_bodies + v_messages + v_calls;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/386_model_call_begin.sql ----
+
+begin;
+-- Admitting a model call: replay it, hold money for it on the model or a fallback, or refuse it.
+-- The gateway calls begin_model_call; holding is native (pg_devart/src/money/model_call.rs).
+
+-- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
+-- received, unless the task has failed or ended since. Null if there is none.
+create or replace function devart_private.replay_model_call(p_call devart.model_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_original record;
+    v_id uuid;
+begin
+    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response
+    into v_original
+    from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
+    where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
+      and c.attempt < p_call.attempt and c.retry_count = p_call.retry_count
+      and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
+      and not exists (
+          select from devart.model_calls r
+          where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
+      and devart_private.is_same_life(p_call.task_id, c.created_at)
+    order by c.id limit 1;
+    if not found then
+        return null;
+    elsif v_original.outcome = 'running' then
+        return '{"verdict": "wait_for_response"}';
+    end if;
+    insert into devart.model_calls as c (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
+        duration_ms
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
+        p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
+        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0
+    )
+    returning c.id into v_id;
+    return jsonb_build_object(
+        'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
+        'response', v_original.response);
+end
+$$;
+
+-- Whether a refused call would be admitted if the open holds were released.
+create or replace function devart_private.only_holds_refuse(
+    p_call devart.model_calls, p_service_id uuid, p_refusal jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_refusal ->> 'code' = 'budget_exceeded'
+            or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent')
+        and not exists (
+            select from (
+                select s.hard_limit, s.budget_usd, s.spent_usd, s.window_end
+                from devart.service_registry s where s.id = p_service_id
+                union all
+                select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
+                where b.id = any (devart_private.budgets_of(p_call.agent_id, p_call.task_id))) l
+            where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
+                - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
+$$;
+
+-- The models to try after this one: its fallbacks, then the one that an approver chose for the task
+-- instead.
+create or replace function devart_private.fallbacks_of(p_service_id uuid, p_task_id uuid)
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select c.id from devart_private.substitute_chain(p_service_id) c
+        where c."position" > 0 order by c."position"
+    ) || array(
+        select t.service_id from devart.tasks t
+        where t.id = p_task_id and t.service_id <> p_service_id and exists (
+            select from devart.approvals a
+            where a.subject = 'budget' and a.subject_id = t.id and a.decision = 'substitute'
+              and a.detail ->> 'service_id' = p_service_id::text))
+$$;
+
+-- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
+-- for approval as with dispatch_task. p_has_unusable_fallback: a substitute has money that this
+-- call cannot use, so the task must not resume because of it.
+create or replace function devart_private.refuse_model_call(
+    p_call devart.model_calls, p_refusal jsonb, p_has_unusable_fallback boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answer jsonb := p_refusal || '{"verdict": "refused"}';
+begin
+    if v_answer ->> 'code' = 'service_deferred' then
+        return v_answer || (
+            select jsonb_build_object(
+                'reason', coalesce(s.deferred_reason, 'the provider asked to wait'),
+                'retry_after', ceil(extract(epoch from s.deferred_until - clock_timestamp())))
+            from devart.service_registry s where s.id = p_call.service_id);
+    elsif v_answer ->> 'code' not in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        return v_answer;
+    end if;
+    v_answer := v_answer || coalesce((
+        select jsonb_build_object('limit_usd', l.budget_usd, 'period', l.period) from (
+            select s.id, s.budget_usd, s.period from devart.service_registry s
+            union all
+            select b.id, b.budget_usd, b.period from devart.budgets b) l
+        where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
+    insert into devart.model_calls (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, cost_usd, error
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
+        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed, 'refused', 0,
+        v_answer ->> 'reason'
+    );
+    if p_call.task_id is null then
+        return v_answer;
+    end if;
+    v_answer := v_answer || devart_private.wait_for_budget(
+        p_call.task_id, p_call.agent_id, p_call.service_id, null, p_refusal - 'least_usd');
+    update devart_private.budget_waits w set only_people = true
+    where w.task_id = p_call.task_id and p_has_unusable_fallback;
+    return v_answer;
+end
+$$;
+
+-- Decides about a request to the gateway. The first three arguments are those of gateway_caller.
+-- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
+-- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
+-- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
+--
+-- Answers an object whose `verdict` is one of:
+--   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
+--   replay             call_id, model, response
+--   wait_for_holds     ask again soon; only if p_may_wait
+--   wait_for_response  an earlier attempt's identical call is still running: ask again soon
+--   refused            code, and for budgets what reserve_charge and dispatch_task answer
+create or replace function devart_private.begin_model_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
+    p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,
+    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_call devart.model_calls;
+    v_model record;
+    v_kind jsonb;
+    v_fallbacks uuid[];
+    v_answer jsonb;
+    v_refusal jsonb;
+    v_has_unusable_fallback boolean := false;
+begin
+    if v_caller.agent_id is null then
+        return '{"verdict": "refused", "code": "unauthenticated"}';
+    end if;
+    v_call.task_id := p_task_id;
+    v_call.attempt := v_caller.attempt;
+    v_call.retry_count := v_caller.retry_count;
+    v_call.agent_id := v_caller.agent_id;
+    v_call.model_asked := p_model;
+    v_call.route := p_route;
+    v_call.streamed := p_streamed;
+    v_call.request_digest := p_digest;
+    if v_call.attempt > 1 and p_failed = '{}' then
+        v_answer := devart_private.replay_model_call(v_call);
+        if v_answer is not null then
+            return v_answer;
+        end if;
+    end if;
+
+    select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
+    from devart.service_registry s join devart.models m on m.id = s.id where s.name = p_model;
+    if not found then
+        return '{"verdict": "refused", "code": "model_not_found"}';
+    end if;
+    v_call.service_id := v_model.id;
+    v_kind := p_kinds -> v_model.provider;
+    if v_kind is null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
+    end if;
+
+    loop
+        if (p_kinds -> v_model.provider) is distinct from v_kind then
+            v_has_unusable_fallback := true;
+        elsif v_model.id <> all (p_failed) then
+            v_answer := devart_private.reserve_model_call(
+                v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
+                p_input_unit, p_input_tokens, p_least_output,
+                least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+            exit when (v_answer ->> 'admitted')::boolean;
+            if p_may_wait and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
+                return '{"verdict": "wait_for_holds"}';
+            end if;
+            v_refusal := coalesce(v_refusal, v_answer);
+        end if;
+        v_fallbacks := coalesce(
+            v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
+        if v_fallbacks = '{}' or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown')
+            and p_failed = '{}' then
+            return case when p_failed = '{}'
+                then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
+                else '{"verdict": "refused", "code": "no_fallback"}' end;
+        end if;
+        select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
+        from devart.service_registry s join devart.models m on m.id = s.id
+        where s.id = v_fallbacks[1];
+    end loop;
+
+    insert into devart.model_calls (
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, request_digest, output_cap
+    ) values (
+        (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
+        v_call.agent_id, v_model.id, p_model, v_model.name, p_route, p_streamed, p_digest,
+        (v_answer ->> 'output_cap')::int
+    );
+    return v_answer || jsonb_build_object(
+        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_model.name,
+        'provider', v_model.provider, 'upstream', v_model.upstream);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/388_model_call_finish.sql ----
+
+begin;
+-- Model calls in flight, and their end: settling or releasing the hold, and completing the record.
+
+-- Extends the holds of calls that are still running to p_hold_seconds from now, once half of that
+-- has passed. Returns the calls whose response nobody will need: the task is cancelled or deleted,
+-- or all work is stopped.
+create or replace function devart_private.renew_model_calls(p_ids uuid[], p_hold_seconds float8)
+returns uuid[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ttl interval := make_interval(secs => p_hold_seconds);
+begin
+    update devart.holds h set expires_at = clock_timestamp() + v_ttl
+    where h.id = any (array(
+        select o.id from devart.holds o
+        where o.id = any (p_ids) and o.for_gateway and o.status = 'HELD'
+          and o.expires_at < clock_timestamp() + v_ttl / 2
+        for no key update skip locked));
+    return array(
+        select c.id from devart.model_calls c left join devart.tasks t on t.id = c.task_id
+        where c.id = any (p_ids) and c.task_id is not null
+          and (coalesce(t.status = 'CANCELLED', true)
+               or exists (select from devart.stops s where s.scope = 'all')));
+end
+$$;
+
+-- Alerts once for each model and unit that has no price.
+create or replace function devart_private.alert_unpriced(p_call devart.model_calls, p_units jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_unit text;
+begin
+    for v_unit in
+        insert into devart_private.unpriced_units as n (service_id, unit)
+        select m.id, u.unit from devart.models m, jsonb_array_elements_text(p_units) as u (unit)
+        where m.id = p_call.service_id
+        on conflict do nothing
+        returning n.unit
+    loop
+        perform devart_private.alert('usage_unpriced', p_call.service_id::text, jsonb_build_object(
+            'service_id', p_call.service_id, 'service', p_call.model_used, 'unit', v_unit,
+            'call_id', p_call.id));
+    end loop;
+end
+$$;
+
+-- Defers a model whose provider answered 429, for no longer than an agent could.
+create or replace function devart_private.defer_model(p_service_id uuid, p_seconds float8)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_until timestamptz := clock_timestamp() + make_interval(secs => least(
+        p_seconds, devart_private.setting_number('max_agent_defer_seconds')::float8));
+begin
+    perform from devart.service_registry s
+    where s.id = p_service_id and v_until > clock_timestamp()
+      and coalesce(s.deferred_until + interval '1 second' < v_until, true)
+    for no key update;
+    if found then
+        perform devart_private.watch_deferrals(
+            devart_private.put_service_off(p_service_id, v_until, 'the provider answered 429'));
+    end if;
+end
+$$;
+
+-- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
+-- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
+-- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms and defer_seconds. Returns
+-- the cost in US dollars. Calling it again changes nothing; a call that was presumed spent is
+-- corrected.
+create or replace function devart_private.finish_model_call(
+    p_id uuid, p_usage jsonb, p_result jsonb, p_member_digests uuid[], p_members text[],
+    p_message_digests uuid[], p_messages text[], p_response text
+)
+returns numeric language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_call devart.model_calls;
+    v_day date;
+    v_owner_id uuid;
+    v_known int;
+    v_settled jsonb;
+begin
+    perform from devart.holds h where h.id = p_id for no key update;
+    select c.* into v_call from devart.model_calls c where c.id = p_id;
+    if not found or v_call.outcome not in ('running', 'lost') then
+        return v_call.cost_usd;
+    end if;
+
+    -- Before the settlement, which locks budgets that other calls wait for.
+    if devart_private.setting('record_model_bodies') = 'true' then
+        v_day := (v_call.created_at at time zone 'UTC')::date;
+        v_owner_id := coalesce(v_call.task_id, v_call.agent_id);
+        v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
+        v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
+        insert into devart_private.model_bodies (
+            call_id, day, members, messages, known_messages, response)
+        values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
+                p_message_digests[cardinality(p_message_digests)], v_known, p_response);
+    end if;
+
+    if p_usage is null and exists (
+        select from devart.holds h where h.id = p_id and h.status = 'HELD') then
+        perform devart_private.release_holds(array[p_id], 'RELEASED');
+    else
+        v_settled := devart_private.settle_model_call(
+            p_id, coalesce(p_usage, '{"input_token": 0}'));
+    end if;
+    if v_settled ? 'unpriced' then
+        perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
+    end if;
+    if p_result ->> 'defer_seconds' is not null then
+        perform devart_private.defer_model(
+            v_call.service_id, (p_result ->> 'defer_seconds')::float8);
+    end if;
+
+    v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
+    update devart.model_calls c
+    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome, usage = p_usage,
+        reasoning_tokens = (p_result ->> 'reasoning_tokens')::bigint, cost_usd = v_call.cost_usd,
+        estimated = (p_result ->> 'estimated')::boolean,
+        partly_priced = coalesce(v_settled ? 'unpriced', false),
+        cut_by_cap = (p_result ->> 'cut_by_cap')::boolean,
+        status_code = (p_result ->> 'status_code')::int, error = p_result ->> 'error',
+        first_byte_ms = (p_result ->> 'first_byte_ms')::int,
+        duration_ms = (p_result ->> 'duration_ms')::int
+    where c.id = p_id;
+    return v_call.cost_usd;
+end
+$$;
+
+-- Records that the calls of these holds, which were just presumed spent, were never finished.
+create or replace function devart_private.lose_model_calls(p_hold_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.model_calls c
+    set outcome = 'lost', estimated = true, cost_usd = h.amount_usd, usage = h.usage,
+        error = 'the gateway did not finish the call before its hold expired'
+    from devart.holds h
+    where h.id = any (p_hold_ids) and h.for_gateway and c.id = h.id and c.outcome = 'running';
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/400_workflows.sql ----
 
 begin;
@@ -16289,7 +19019,7 @@ begin
       and exists (select from devart.workflow_runs r where r.workflow_id = w.id);
     if found then
         perform devart_private.refuse_argument(
-            'version', format('%s has run already and stays as it is', v_version), '55000');
+            'version', format('%s has already run and cannot be changed', v_version), '55000');
     end if;
     -- Its templates are not in its row. (A new one nobody else has seen.)
     perform devart_private.touch_workflow(w.id)
@@ -16375,7 +19105,7 @@ end
 $$;
 
 -- Creates a workflow, or a new version of one. definition: name, version (null: the next one),
--- description, variables_schema, timeout_seconds, templates (docs/workflows.md). The same
+-- description, variables_schema, timeout_seconds, templates (docs/guides/workflows.md). The same
 -- definition again gives what is there; a version that has not run yet is replaced.
 -- Errors: 22023 naming the place: templates.review.condition, 55000 this version has run already,
 -- 42501.
@@ -16697,7 +19427,7 @@ exception
         where n.run_id = p_run.id and n.position = p_template.position
         returning n.overruns into v_overruns;
         outcome := case when v_overruns < 3 then 'later' else 'failed' end;
-        reason := format('making its tasks took longer than %s, %s times',
+        reason := format('creating its tasks took longer than %s, %s times',
                          current_setting('statement_timeout'), v_overruns);
     when others then
         if devart_private.is_of_the_moment(sqlstate) then
@@ -16805,9 +19535,9 @@ declare
 begin
     if p_is_cascaded then
         perform devart_private.note_in_run(
-            p_run, p_template, 'SKIPPED', 'what it depends on was skipped');
+            p_run, p_template, 'SKIPPED', 'a dependency was skipped');
         return devart_private.end_node(
-            p_run, p_template, 'cascaded', 'what it depends on was skipped', true);
+            p_run, p_template, 'cascaded', 'a dependency was skipped', true);
     end if;
     select * into v_made from devart_private.try_make_tasks(p_run, p_template);
     if v_made.outcome in ('waits', 'later') then
@@ -17187,7 +19917,8 @@ begin
         case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
     if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
-        values (p_run_id, p_template_id, 'others like it failed') on conflict do nothing;
+        values (p_run_id, p_template_id, 'other tasks of its template failed')
+        on conflict do nothing;
         if clock_timestamp() < devart_private.leaves_off_at() then
             perform devart_private.cancel_portion(w) from devart_private.ended_work w
             where w.run_id = p_run_id and w.template_id = p_template_id;
@@ -17279,8 +20010,8 @@ set search_path = pg_catalog, pg_temp as $$
             select jsonb_agg(jsonb_build_object('id', o.id, 'name', o.title, 'status', o.status))
             from (select t.id, t.title, t.status from devart_private.tasks_with_a_turn(n) t
                   where devart_private.may_see_task(t.id) limit 10) o), '[]')),
-        'why', format('It waits for its turn: of the %s tasks of %s, %s at most are to be had at '
-            'once.', n.items, k.key, k.max_parallel))
+        'why', format('Waiting for its turn: of the %s tasks of %s, at most %s can run at once.',
+        n.items, k.key, k.max_parallel))
     from devart.task_templates k
     join devart.run_nodes n on n.run_id = p_task.workflow_run_id and n.position = k.position
     where k.id = p_task.template_id and k.max_parallel is not null
@@ -17990,7 +20721,15 @@ begin
 end
 $$;
 
--- The first start after a moment. Errors: 22023 cron, time_zone.
+-- Whether an expression names an interval (every 15 minutes, every hour) instead of a time of day.
+create or replace function devart_private.cron_is_interval(p_cron text)
+returns boolean language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select p_cron ~ '^\s*(@hourly|\*|\S+\s+(\*|0-23)(/1)?\s)'
+$$;
+
+-- The first start after a moment. When the clocks go back, an interval continues through both
+-- passes of the repeated hour, and a time of day starts once. Errors: 22023 cron, time_zone.
 create or replace function devart_private.next_start(
     p_cron text, p_time_zone text, p_after timestamptz
 )
@@ -17998,9 +20737,20 @@ returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_zone text := devart_private.zone(p_time_zone);
-    v_local timestamp := p_after at time zone v_zone;
+    v_now timestamp := p_after at time zone v_zone;
+    v_local timestamp := v_now;
+    v_first_pass timestamptz;
     v_next timestamptz;
 begin
+    if devart_private.cron_is_interval(p_cron) then
+        -- The next start if the offset from UTC stays as it is now.
+        v_local := devart_private.next_cron(p_cron, v_now);
+        v_first_pass := ((p_after at time zone 'UTC') + (v_local - v_now)) at time zone 'UTC';
+        if (v_first_pass at time zone v_zone) <> v_local then
+            v_first_pass := null;
+        end if;
+        v_local := v_now;
+    end if;
     -- The clock is about to go back: what it shows once more counts the second time.
     if ((p_after + interval '3 hours') at time zone v_zone) - v_local < interval '3 hours' then
         v_local := v_local - interval '3 hours';
@@ -18009,7 +20759,7 @@ begin
         v_local := devart_private.next_cron(p_cron, v_local);
         v_next := devart_private.moment_of(v_local, p_time_zone);
         if v_next is null or v_next > p_after then
-            return v_next;
+            return least(v_first_pass, v_next);
         end if;
     end loop;
 end
@@ -18082,7 +20832,7 @@ begin
         return true;
     end if;
     insert into devart.schedule_starts (schedule_id, planned_at, reason)
-    values (p_old.id, p_old.next_at, 'its schedule was given other times before it was made')
+    values (p_old.id, p_old.next_at, 'its schedule changed before the run was created')
     on conflict do nothing;
     return false;
 end
@@ -18294,7 +21044,7 @@ drop function if exists devart_private.pause_schedule(devart.schedules);
 create or replace function devart_private.why_too_late()
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
-    select 'it could not be made in time, and is older than catch_up_seconds'
+    select 'it could not be started in time, and is older than catch_up_seconds'
 $$;
 
 -- Makes one start of a schedule, or says why not.
@@ -19216,7 +21966,7 @@ begin
     limit 1;
     if found then
         perform devart_private.refuse_argument('from_key', format(
-            'names a template after %s, which has not ended well in that run', v_open), '55000');
+            'names a template after %s, which did not succeed in that run', v_open), '55000');
     end if;
     select * into v_started from devart_private.start_run(
         v_from.workflow_id,
@@ -19635,7 +22385,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
-        perform devart_private.refuse_argument('subject', 'names a subject that nothing handles');
+        perform devart_private.refuse_argument('subject', 'names an unsupported approval subject');
     end if;
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
@@ -19801,7 +22551,8 @@ begin
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval of what was changed or deleted since', '55000');
+            'approval_id', 'names an approval whose subject has since been changed or deleted',
+            '55000');
     end if;
     return v_approval;
 end
@@ -20070,7 +22821,7 @@ set search_path = pg_catalog, pg_temp as $$
         when i.is_own and devart_private.setting('self_approval') <> 'true'
             then 'nobody may approve their own request'
         when not devart_private.is_asked(p_approval, p_person)
-            then 'others are asked to decide this'
+            then 'this request is assigned to other approvers'
     end
     from (
         select coalesce(p_person = any (devart_private.approval_interested(p_approval)), false)
@@ -20100,7 +22851,7 @@ begin
         select from devart.approval_delegations d
         where d.approval_id = p_approval.id and d.delegator = v_person
     ) then
-        raise exception 'you gave your vote on this to somebody else'
+        raise exception 'you delegated your vote on this request'
             using errcode = '23505', detail = '{"field": "approval_id"}';
     end if;
     return coalesce(v_person = any (devart_private.approval_interested(p_approval)), false);
@@ -20156,7 +22907,7 @@ declare
     v_objection text;
 begin
     if v_person is null then
-        raise exception 'only people have a vote to give away' using errcode = '42501';
+        raise exception 'only users can delegate a vote' using errcode = '42501';
     end if;
     perform devart_private.check_voter(p_approval, 'approve');
     perform devart_private.refuse_second_vote(p_approval.id, v_person);
@@ -20168,18 +22919,18 @@ begin
         where d.approval_id = p_approval.id and p_delegate in (d.delegator, d.delegate)
     ) or p_delegate = any (p_approval.eligible_people) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'names somebody who has a vote on this already, or had one');
+            'delegate_to', 'names a user who already has or had a vote on this request');
     end if;
     insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
     values (p_approval.id, v_person, p_delegate, p_comment);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
-            'delegate_to', format('names somebody who cannot decide this: %s', v_objection));
+            'delegate_to', format('names a user who cannot decide this request: %s', v_objection));
     end if;
     if not devart_private.can_be_approved(p_approval) then
         perform devart_private.refuse_argument('delegate_to', format(
-            'leaves too few people who can decide this: it takes %s', p_approval.quorum));
+            'leaves too few eligible approvers: the quorum is %s', p_approval.quorum));
     end if;
     update devart.approvals a set last_vote_at = clock_timestamp() where a.id = p_approval.id
     returning a.* into p_approval;
@@ -20324,17 +23075,18 @@ declare
     v_failed text;
 begin
     if devart_private.has_own_handlers(p_approval.subject) then
-        return 'names an approval that its decision carried out';
+        return 'names an approval that already took effect when it was decided';
     elsif p_approval.status = 'PENDING' then
         return 'names an approval that is not decided yet';
     elsif p_approval.status <> 'APPROVED' then
-        return 'names an approval that was not given';
+        return 'names an approval that was not granted';
     elsif p_digest is distinct from p_approval.digest then
-        return 'names an approval of another action: what was approved is what happens';
+        return 'names an approval of another action: the action must match the '
+            'approved one exactly';
     elsif p_approval.consumed_at is not null then
         return 'names an approval that was used already';
     elsif not devart_private.still_counts(p_approval) then
-        return 'names an approval that does not count any more';
+        return 'names an approval that is no longer valid';
     end if;
     v_failed := devart_private.failed_precondition(p_approval);
     return 'names an approval whose precondition does not hold: ' || v_failed;
@@ -20476,7 +23228,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.stops s where (s.id = any (p_ids)) = p_are_in
     union all
     select t.id, 'starved', t.title::text, format(
-        'no living agent has what it requires: %s', array_to_string(l.required_capabilities, ', ')),
+        'no online agent has the required capabilities: %s',
+        array_to_string(l.required_capabilities, ', ')),
         l.starved_since
     from devart_private.lanes l cross join lateral (
         select w.id, w.title from devart.tasks w
@@ -20543,6 +23296,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- strangers may have written what it is about; null when that is no work. cost_usd: what is asked
 -- for, or what a task or a run has cost. What the caller has put off comes with snoozed only, and
 -- with only_kind nothing of another kind. For everybody who may see approvals.
+-- lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
     after uuid default null, max_rows int default 50, snoozed boolean default false,
@@ -20550,7 +23304,8 @@ create function devart.inbox(
 )
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
-    objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz
+    objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
+    lacks_approvers boolean
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -20576,7 +23331,8 @@ begin
             else (select k.trust from devart.tasks k where k.id = w.id) end,
         devart_private.cost_of_item(w.id, w.kind, a),
         (select s.until from devart_private.snoozes s
-         where s.user_id = v_person and s.item_id = w.id and s.until > now())
+         where s.user_id = v_person and s.item_id = w.id and s.until > now()),
+        case when o.is_own then not devart_private.can_be_approved(a) else false end
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l
@@ -20611,7 +23367,7 @@ begin
     end if;
     if (select count(*) from devart_private.snoozes s where s.user_id = v_person) >= 500 then
         perform devart_private.refuse_argument(
-            'item_id', 'would be the 501st that you put off', '55000');
+            'item_id', 'would exceed the limit of 500 snoozed items', '55000');
     end if;
     insert into devart_private.snoozes as s (user_id, item_id, until)
     values (v_person, snooze.item_id, snooze.until)
@@ -20660,7 +23416,7 @@ begin
     if p_approval.id is null then
         return;
     elsif devart_private.is_api_caller() and not devart.may_write('people') then
-        objection := 'only people who supervise decide';
+        objection := 'only supervisors and admins can decide';
     elsif p_person is null then
         return;
     elsif exists (
@@ -20993,7 +23749,7 @@ begin
     if not (v_verdict ->> 'admitted')::boolean then
         perform devart_private.refuse_argument(
             'approval_id',
-            format('names an approval whose money cannot be set aside: %s',
+            format('names an approval whose amount cannot be reserved: %s',
                    left(v_verdict ->> 'reason', 1000)),
             '55000');
     end if;
@@ -21019,7 +23775,7 @@ begin
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose task does not wait any more', '55000');
+            'approval_id', 'names an approval whose task is no longer waiting', '55000');
     end if;
     if p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.
@@ -21193,8 +23949,8 @@ declare
 begin
     if p_approval.eligible_people is not null and v_able < p_approval.quorum then
         perform devart_private.refuse_argument('eligible_people', format(
-            'names %s who may decide this, and it takes %s: people who supervise, and whose own '
-            'matter it is not', v_able, p_approval.quorum));
+            'names %s who may decide this, but the quorum is %s: approvers must be supervisors or '
+            'admins other than the requester', v_able, p_approval.quorum));
     end if;
 end
 $$;
@@ -21412,7 +24168,8 @@ begin
             'subject', 'must be sandbox, publish or command');
     end if;
     if request_grant.pattern is null or regexp_count(request_grant.pattern, '[*]+') > 20 then
-        perform devart_private.refuse_argument('pattern', 'must be given, with at most 20 stars');
+        perform devart_private.refuse_argument(
+            'pattern', 'must be given, with at most 20 wildcards (*)');
     end if;
     perform devart_private.check_length('pattern', request_grant.pattern, 2000);
     if coalesce(request_grant.max_uses, 0) not between 1 and 1000000 then
@@ -21720,7 +24477,7 @@ begin
     order by a.created_at desc limit 1;
     if found then
         perform devart_private.refuse_argument(
-            'key', format('names a step that people sent back: %s', v_note), '55000');
+            'key', format('names a step that an approver sent back: %s', v_note), '55000');
     end if;
 end
 $$;
@@ -21771,8 +24528,8 @@ begin
         jsonb_strip_nulls(jsonb_build_object(
             'step', p_step.key, 'tries', p_step.tries, 'last_error', p_step.error,
             'question', case p_step.tries
-                when 0 then 'May work from outside do this, which nobody can take back?'
-                else 'It began, and nobody knows whether it happened. May it begin again?' end)));
+                when 0 then 'This task has untrusted input. Allow it to run this irreversible step?'
+                else 'This step was interrupted, and its outcome is unknown. Run it again?' end)));
     select a.* into v_approval from devart.approvals a where a.id = v_id;
     return v_approval;
 end
@@ -21879,7 +24636,7 @@ begin
     end if;
     if v_step.status <> 'ASKED' then
         perform devart_private.refuse_argument(
-            'key', format('names a step that is %s: people are not asked about it', v_step.status),
+            'key', format('names a step that is %s: it needs no approval', v_step.status),
             '55000');
     end if;
     update devart.task_steps s
@@ -21954,7 +24711,7 @@ begin
     perform devart_private.check_length('title', p_title, 500);
     if p_content is null or p_content !~ '\S' or octet_length(p_content) > 1048576 then
         perform devart_private.refuse_argument(
-            'content', 'must be a text of at most 1 MiB that is more than blanks');
+            'content', 'must be non-blank text of at most 1 MiB');
     end if;
     if p_metadata is null or jsonb_typeof(p_metadata) <> 'object' then
         perform devart_private.refuse_argument('metadata', 'must be an object');
@@ -22161,6 +24918,90 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/505_search_terms.sql ----
+
+begin;
+-- The terms under which a passage is indexed and a query is looked up. Postgres' parser takes a
+-- sentence in a script without spaces for one word, so such text is indexed by its characters and
+-- by pairs of adjacent characters.
+
+-- A regular expression for a run of Thai, Lao, Tibetan, Myanmar, Khmer, kana, Han or Hangul.
+create or replace function devart_private.unspaced_run()
+returns text language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select '[\u0E00-\u109F\u1780-\u17FF\u3005\u3040-\u30FF\u3400-\u4DBF\u4E00-\u9FFF'
+        || '\uAC00-\uD7AF\uF900-\uFAFF\uFF66-\uFF9F\U00020000-\U0003FFFF]+'
+$$;
+
+create or replace function devart_private.text_search_vector(p_text text)
+returns tsvector language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run text := devart_private.unspaced_run();
+begin
+    if p_text !~ v_run then
+        return to_tsvector('english', p_text);
+    end if;
+    return to_tsvector('english', regexp_replace(p_text, v_run, ' ', 'g')) || (
+        select string_agg(g.terms || ':' || g.place, ' ')::tsvector
+        from (
+            select substr(r.run[1], i, n) as terms, row_number() over () as place
+            from regexp_matches(p_text, v_run, 'g') r (run)
+            cross join generate_series(1, 2) n
+            cross join lateral generate_series(1, char_length(r.run[1]) - n + 1) i
+        ) g);
+end
+$$;
+
+create or replace function devart_private.passage_search_vector(
+    p_title text, p_headings text, p_content text
+)
+returns tsvector language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select setweight(devart_private.text_search_vector(p_title || ' ' || p_headings), 'A')
+        || setweight(devart_private.text_search_vector(p_content), 'D')
+$$;
+
+create or replace function devart_private.knowledge_before_write()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.search := case when new.position is not null then
+        devart_private.passage_search_vector(new.title, new.headings, new.content) end;
+    return new;
+end
+$$;
+create or replace trigger knowledge_before_write
+    before insert or update of title, headings, content, position on devart.knowledge_base
+    for each row execute function devart_private.knowledge_before_write();
+
+-- The terms that a keyword search for this query looks up: at most 32, the longest first.
+create or replace function devart.search_terms(query text)
+returns text[] language sql immutable strict parallel safe security definer
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select t.term from (
+            select unnest(tsvector_to_array(to_tsvector(
+                'english',
+                regexp_replace(left(query, 2000), devart_private.unspaced_run(), ' ', 'g'))))
+            union
+            select substr(r.run[1], i, 2)
+            from regexp_matches(left(query, 2000), devart_private.unspaced_run(), 'g') r (run)
+            cross join lateral generate_series(1, greatest(1, char_length(r.run[1]) - 1)) i
+        ) t (term)
+        order by length(t.term) desc, t.term limit 32)
+$$;
+
+-- Passages that were indexed before 0.4.0.
+update devart.knowledge_base k
+set search = devart_private.passage_search_vector(k.title, k.headings, k.content)
+where case when k.position is not null
+        and k.title || k.headings || k.content ~ (select devart_private.unspaced_run())
+    then k.search is distinct from
+        devart_private.passage_search_vector(k.title, k.headings, k.content) end;
+reset role;
+commit;
+
 -- ---- sql/idempotent/510_embeddings.sql ----
 
 begin;
@@ -22173,7 +25014,7 @@ begin;
 --
 -- A batch that costs money is one call, which its hold names. As long as nobody has said what
 -- became of it, the same texts come again together and under the same idempotency key, so that a
--- provider that knows such keys does the work once (docs/decisions/embeddings.md).
+-- provider that knows such keys does the work once (docs/design/knowledge.md).
 --
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().
@@ -22272,7 +25113,7 @@ declare
     v_id uuid;
 begin
     insert into devart.service_registry (name, description, budget_usd, period)
-    values (p_name, 'Embeddings of knowledge, and of what people search for in it.', 10, 'month')
+    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month')
     on conflict (name) do nothing;
     select s.id into v_id from devart.service_registry s where s.name = p_name;
     if not exists (
@@ -22292,15 +25133,20 @@ $$;
 -- Another model than before has all vectors recreated in the background: searches go on with old
 -- ones until all are there (renew_vectors). What was refused is tried once more: it may have been a
 -- setting that was wrong.
--- Errors: 42501 another login.
+-- replaces: the models whose vectors this one may replace; null for any, when the operator has
+-- named it. A missing setting must not re-embed the knowledge base.
+-- Errors: 42501 another login, 55000 it would replace the vectors of another model.
+drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric);
 create or replace function devart_private.use_embedder(
-    model text, models text[], free_models text[], service text, usd_per_token numeric
+    model text, models text[], free_models text[], service text, usd_per_token numeric,
+    replaces text[] default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_before devart_private.embedder;
     v_service_id uuid;
+    v_stored text;
 begin
     perform devart_private.require_bridge_of('openai.embedding');
     perform devart_private.take_lock(hashtext('devart embedder'));
@@ -22309,6 +25155,16 @@ begin
             use_embedder.service, use_embedder.usd_per_token);
     end if;
     select s.* into v_before from devart_private.embedder s for update;
+    if v_before.model <> use_embedder.model and use_embedder.replaces is not null then
+        select k.embedding_model into v_stored from devart.knowledge_base k
+        where k.embedding is not null
+          and k.embedding_model <> all (use_embedder.replaces || use_embedder.model)
+        limit 1;
+        if found then
+            raise exception 'the knowledge base is embedded with %, but the settings select %',
+                v_stored, use_embedder.model using errcode = '55000';
+        end if;
+    end if;
     insert into devart_private.embedder as s (model, models, free_models, service_id)
     values (
         use_embedder.model, use_embedder.models, use_embedder.free_models, v_service_id)
@@ -22565,10 +25421,9 @@ drop function if exists devart_private.return_embeddings(
 -- Gives texts back that could not be embedded. is_final: they never can, for this reason; else they
 -- come again, later each time. pause_seconds: nothing that costs money is embedded for so long;
 -- null: one of them is to blame, so they come again at once, with fewer others. is_busy: the
--- provider wants to be left alone, which puts its service off for everybody (docs/money.md, "A
--- provider that asks to wait"). is_open: nobody knows what became of the call, so it is repeated as
--- it was.
--- Errors: 42501 another login.
+-- provider wants to be left alone, which puts its service off for everybody
+-- (docs/guides/budgets.md, "A provider that asks to wait"). is_open: nobody knows what became of
+-- the call, so it is repeated as it was. Errors: 42501 another login.
 create or replace function devart_private.return_embeddings(
     model text, digests bytea[], reason text, is_final boolean,
     pause_seconds float8 default null, is_busy boolean default false, is_open boolean default false
@@ -22934,11 +25789,7 @@ begin
             (select count(*) from (
                 select from devart.knowledge_base k
                 where k.search @@ q.word and k.position is not null limit 5001) n) as passages
-        from (
-            select l.lexeme from unnest(tsvector_to_array(to_tsvector('english', query))) l (lexeme)
-            -- Each is looked up by itself.
-            order by length(l.lexeme) desc limit 32
-        ) l
+        from unnest(devart.search_terms(query)) l (lexeme)
         cross join lateral (
             select ('''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''')::tsquery
         ) q (word)
@@ -23078,6 +25929,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_depth int := greatest(50, max_results);
     v_words tsquery;
+    v_unspaced text;
 begin
     if max_results is null or max_results not between 1 and 200 then
         raise exception 'max_results must be from 1 to 200'
@@ -23092,11 +25944,11 @@ begin
     select coalesce(string_agg(
         '''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''', ' | '), '')::tsquery
     into v_words
-    from (
-        select w.lexeme from unnest(tsvector_to_array(
-            to_tsvector('english', search_knowledge.query))) w (lexeme)
-        order by length(w.lexeme) desc limit 32
-    ) l;
+    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme);
+    -- ts_headline cannot find the terms of scripts without spaces: one or two characters each.
+    select string_agg(l.lexeme, '|') into v_unspaced
+    from unnest(devart.search_terms(search_knowledge.query)) l (lexeme)
+    where l.lexeme ~ '^[\u0E00-\U0003FFFF]{1,2}$';
     return query
     with asked as materialized (
         select e.model, e.embedding from devart.query_embeddings(search_knowledge.query) e
@@ -23118,9 +25970,12 @@ begin
         limit max_results
     )
     select k.id, coalesce(k.chunk_of, k.id), k.title, k.headings, k.content,
-        ts_headline(
+        case when k.content ~ v_unspaced then regexp_replace(
+            substr(k.content, greatest(1, regexp_instr(k.content, v_unspaced) - 40), 160),
+            '(' || v_unspaced || ')+', '**\&**', 'g')
+        else ts_headline(
             'english', k.content, v_words,
-            'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10'),
+            'StartSel=**, StopSel=**, MaxFragments=2, MaxWords=30, MinWords=10') end,
         k.metadata::jsonb, coalesce(k.source, d.source), k.trust, b.score::float8, b.text_rank,
         b.vector_rank, b.similarity, b.model
     from best b
@@ -23151,7 +26006,8 @@ begin
     if p_item.name is null
        or p_item.name !~ '^[a-z0-9][a-z0-9-]{0,38}/[a-z0-9][a-z0-9._-]{0,99}$' then
         perform devart_private.refuse_argument('name',
-            'must be like owner/name: small letters, digits and -, behind the slash also . and _');
+            'must be like owner/name: lowercase letters, digits and -, after the slash '
+            'also . and _');
     end if;
     if devart_private.version_precedence(p_item.version) is null then
         perform devart_private.refuse_argument('version',
@@ -23163,7 +26019,7 @@ begin
         where t is null or t !~ '^[a-z0-9][a-z0-9-]{0,49}$'
     ) then
         perform devart_private.refuse_argument(
-            'tags', 'must be at most 20 words of small letters, digits and -');
+            'tags', 'must be at most 20 words of lowercase letters, digits and -');
     end if;
     if p_item.repository_url !~ '^https?://[A-Za-z0-9.-]+(:[0-9]+)?(/[^[:space:]]*)?$'
        or char_length(p_item.repository_url) > 2000 then
@@ -23207,7 +26063,7 @@ $$;
 
 -- Publishes a version of a workflow or an agent, for everybody here. manifest: the workflow as
 -- create_workflow takes it; or what an agent can do and needs, and where its program is
--- (docs/marketplace.md). description: of a workflow its own, when left out. With the setting
+-- (docs/guides/marketplace.md). description: of a workflow its own, when left out. With the setting
 -- marketplace_approval it can be installed once somebody else has approved it.
 -- Errors: 22023 naming an argument or the place in the manifest, 23505 there is this version
 -- already, 42501.
@@ -23251,7 +26107,7 @@ begin
     returning i.* into v_item;
     if not found then
         perform devart_private.refuse_argument('version', format(
-            '%s of %s was published already, and stays as it is', publish_item.version,
+            '%s of %s is already published and cannot be changed', publish_item.version,
             publish_item.name), '23505');
     end if;
     if v_item.status = 'proposed' then
@@ -23299,7 +26155,7 @@ begin
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names one that people have not approved yet', '55000');
+            'version', 'names a version that has not been approved yet', '55000');
     end if;
     update devart.marketplace_items i
     set status = set_item_status.status, status_reason = set_item_status.reason
@@ -23334,7 +26190,7 @@ begin
     end if;
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names one that people have not approved yet', '55000');
+            'version', 'names a version that has not been approved yet', '55000');
     elsif v_item.status = 'yanked' then
         perform devart_private.refuse_argument(
             'version', concat_ws(': ', 'was yanked', v_item.status_reason), '55000');
@@ -23411,9 +26267,9 @@ begin
     v_item := devart_private.item_to_install(install_item.name, install_item.version);
     if v_item.type = 'WORKFLOW' then
         if install_item.agent_name is not null then
-            perform devart_private.refuse_argument('agent_name', 'goes with an agent only');
+            perform devart_private.refuse_argument('agent_name', 'applies only to agents');
         elsif install_item.configuration <> '{}' then
-            perform devart_private.refuse_argument('configuration', 'goes with an agent only');
+            perform devart_private.refuse_argument('configuration', 'applies only to agents');
         end if;
         v_installed := devart_private.install_workflow(v_item);
     else
@@ -24745,8 +27601,8 @@ commit;
 
 begin;
 -- History and ledger by month: devart.task_events and devart.charges are partitioned by time. Parts
--- are made ahead, and an old one is replaced by what stays of it (docs/operations.md, "Retention";
--- why so: docs/decisions/months.md).
+-- are made ahead, and an old one is replaced by what stays of it (docs/operations/retention.md;
+-- why so: docs/design/maintenance.md).
 --
 -- What stays is read in batches (thin_months), beside traffic. To exchange parts wants the whole
 -- table for a moment, and so is a transaction of its own (change_months).
@@ -25208,7 +28064,7 @@ commit;
 
 begin;
 -- Retention: what has ended goes after the time that the settings retention_days_* say, in bounded
--- batches (docs/operations.md, "Retention"). Failures stay, and so does what they, or anything that
+-- batches (docs/operations/retention.md). Failures stay, and so does what they, or anything that
 -- is open, may still read; and what has money set aside.
 
 -- What ended before this may go.
@@ -25686,7 +28542,7 @@ commit;
 
 begin;
 -- What an agent may do at RabbitMQ, which asks the API at each login, virtual host and queue
--- (docs/decisions/broker-logins.md). It is told an agent's id, and no key after the login.
+-- (docs/design/rabbitmq.md). It is told an agent's id, and no key after the login.
 
 -- Whether an agent may be at the broker: it is in service and has a key that counts.
 create or replace function devart_private.agent_may_listen(agent_id uuid)
@@ -25912,7 +28768,7 @@ begin
             then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
         when p_problem is not null
             then devart_private.github_answer(
-                'unread', format('devart does not understand it: %s', left(p_problem, 500)))
+                'unread', format('the payload is invalid: %s', left(p_problem, 500)))
         when p_event = 'pull_request'
             then devart_private.take_pull_request(p_payload, p_subject)
         when p_event = 'issue_comment'
@@ -25927,10 +28783,10 @@ exception when others then
     if devart_private.is_of_the_moment(sqlstate) then
         raise;
     end if;
-    raise log 'a delivery of GitHub''s event % met %: %', p_event, sqlstate, sqlerrm;
+    raise log 'a delivery of the GitHub event % failed with %: %', p_event, sqlstate, sqlerrm;
     return devart_private.github_answer('unread', case sqlstate
-        when '22023' then format('devart does not understand it: %s', left(sqlerrm, 500))
-        else format('devart failed at it (%s), as the log of the database says', sqlstate) end);
+        when '22023' then format('the payload is invalid: %s', left(sqlerrm, 500))
+        else format('processing failed (%s); see the database log', sqlstate) end);
 end
 $$;
 
@@ -26220,6 +29076,21 @@ begin
 end
 $$;
 
+-- Whether the newest review of the pull request's head ended without a result.
+create or replace function devart_private.last_review_failed(
+    p_pull_request devart_private.pull_requests
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.state_of_work(l) in ('failed', 'timed_out', 'cancelled')
+        from devart_private.github_links l
+        where l.pull_request_id = p_pull_request.id and l.head_sha = p_pull_request.head_sha
+        order by l.id desc limit 1), false);
+end
+$$;
+
 -- What comes of a pull request's event.
 create or replace function devart_private.take_pull_request(p_payload jsonb, p_subject text)
 returns jsonb language plpgsql
@@ -26232,12 +29103,18 @@ begin
         'opened', 'reopened', 'synchronize', 'ready_for_review', 'converted_to_draft', 'closed'
     ) and not (v_action = 'edited' and p_payload #> '{changes,base}' is not null) then
         return devart_private.github_answer(
-            'ignored', format('no review is begun when a pull request is %s', left(v_action, 100)));
+            'ignored', format('no review starts when a pull request is %s', left(v_action, 100)));
     end if;
     perform devart_private.note_installation(p_payload);
     select * into v_followed from devart_private.follow_pull_request(p_payload);
     if v_followed.why_not is not null then
         return devart_private.github_answer('ignored', v_followed.why_not);
+    end if;
+    -- Reopening is how users retry a review, and two such events can have the same subject.
+    if v_action in ('reopened', 'ready_for_review')
+       and devart_private.last_review_failed(v_followed.pull_request) then
+        update devart_private.webhook_deliveries d set subject = null
+        where d.source = 'github' and d.subject = p_subject and d.status = 'accepted';
     end if;
     return devart_private.ask_for_review(
         v_followed.pull_request, (v_followed.pull_request).about, p_subject);
@@ -26279,12 +29156,12 @@ begin
        or p_payload #> '{issue,pull_request}' is null
        or not coalesce(p_payload #>> '{comment,body}' ~ '^\s*/review[ \t\r]*(\n|$)', false) then
         return devart_private.github_answer(
-            'ignored', 'only a new comment /review on a pull request asks for something');
+            'ignored', 'only a new /review comment on a pull request starts a review');
     end if;
     -- (Apps have a login with brackets.)
     if not coalesce(v_login ~ '^[A-Za-z0-9_-]{1,100}$', false) then
         return devart_private.github_answer(
-            'ignored', 'only who may write to the repository can ask for a review');
+            'ignored', 'only users with write access to the repository can request a review');
     end if;
     v_pull_request := devart_private.known_pull_request(p_payload, p_payload #> '{issue,number}');
     -- Once: what stands against it may go at any moment, and nobody knows yet who asks.
@@ -26299,8 +29176,8 @@ begin
         case when devart_private.message_github(
             'github.permission', p_delivery_id, v_pull_request,
             jsonb_build_object('delivery_id', p_delivery_id, 'login', v_login)) is null
-            then 'nobody can ask GitHub whether %s may write to the repository'
-            else 'GitHub is asked whether %s may write to the repository' end, v_login));
+            then 'no GitHub bridge can check whether %s may write to the repository'
+            else 'checking with GitHub whether %s may write to the repository' end, v_login));
 end
 $$;
 
@@ -26337,9 +29214,9 @@ begin
             v_delivery.subject, v_delivery.commented_at);
     else
         v_answer := devart_private.github_answer('ignored', coalesce(
-            'GitHub does not say who may write to the repository: '
+            'could not check write access to the repository: '
                 || left(answer_for_asker.problem, 500),
-            'only who may write to the repository can ask for a review'));
+            'only users with write access to the repository can request a review'));
     end if;
     update devart_private.webhook_deliveries d
     set status = case v_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
@@ -26363,7 +29240,7 @@ begin
             -- GitHub tells Apps of these at each push, and of each check run of theirs.
             case when p_payload ->> 'action' in ('requested', 'created', 'completed')
                 then 'ignored' else 'unread' end,
-            format('devart makes nothing of a %s that is %s', replace(p_event, '_', ' '),
+            format('devart ignores a %s that is %s', replace(p_event, '_', ' '),
                    left(p_payload ->> 'action', 100)));
     end if;
     -- By its head: of a fork GitHub does not name the pull request.
@@ -26389,7 +29266,7 @@ returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when p_pull_request.about is null or p_pull_request.head_sha <> p_head
-            then 'devart knows no such pull request yet: the next push begins a review'
+            then 'devart has not seen this pull request yet: the next push starts a review'
         when p_pull_request.is_closed then 'the pull request is closed'
         when p_pull_request.is_draft then devart_private.why_draft_waits()
         when p_at < p_pull_request.changed_at and exists (
@@ -26450,10 +29327,10 @@ begin
         return devart_private.github_answer('accepted', format('it is called %s now', v_name));
     elsif p_payload ->> 'action' = 'deleted' then
         perform devart_private.cancel_reviews(v_ids, 'the repository was deleted');
-        return devart_private.github_answer('accepted', 'what was under way there was cancelled');
+        return devart_private.github_answer('accepted', 'its unfinished work was cancelled');
     end if;
     return devart_private.github_answer(
-        'unread', format('devart makes nothing of a repository that is %s',
+        'unread', format('devart ignores a repository that is %s',
                          left(p_payload ->> 'action', 100)));
 end
 $$;
@@ -26596,10 +29473,10 @@ declare
 begin
     if v_repository is null or v_rule.id is null then
         return devart_private.github_answer(
-            'unread', format('devart makes nothing of the event %s', p_event));
+            'unread', format('devart ignores the event %s', p_event));
     elsif p_problem is not null then
         return devart_private.github_answer(
-            'unread', format('devart does not understand it: %s', left(p_problem, 500)));
+            'unread', format('the payload is invalid: %s', left(p_problem, 500)));
     elsif v_answer is not null then
         return v_answer;
     end if;
@@ -26760,7 +29637,7 @@ declare
 begin
     if devart_private.name_of_pull_request(p_pull_request) is null then
         return devart_private.github_answer(
-            'ignored', 'its repository or its number is none that GitHub gives');
+            'ignored', 'its repository or pull request number is invalid');
     elsif v_answer is not null then
         return v_answer;
     end if;
@@ -26927,21 +29804,21 @@ set search_path = pg_catalog, pg_temp as $$
         'details_url', null)
     from (values
         ('waits', 'queued', null, 'Waiting for an agent',
-         'The review goes on as soon as an agent takes it.'),
-        ('asks', 'queued', null, 'Waiting for people',
-         'The review goes on when people at devart have decided about it.'),
+         'The review continues as soon as an agent claims it.'),
+        ('asks', 'queued', null, 'Waiting for approval',
+         'The review continues when an approver has decided in devart.'),
         ('runs', 'in_progress', null, 'Under review', 'An agent has begun to review this commit.'),
         ('done', 'completed', 'success', 'Reviewed',
-         'The review has ended, and nothing stands against it.'),
+         'The review finished with no blocking findings.'),
         ('skipped', 'completed', 'neutral', 'Not reviewed', 'There was nothing to review.'),
         ('failed', 'completed', 'failure', 'The review failed',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('timed_out', 'completed', 'timed_out', 'The review took too long',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('cancelled', 'completed', 'cancelled', 'The review was cancelled',
-         'It says nothing about this commit. Comment /review to ask for another one.'),
+         'This commit was not reviewed. Comment /review to request another review.'),
         ('gone', 'completed', 'cancelled', 'The review was cancelled',
-         'It says nothing about this commit. Comment /review to ask for another one.')
+         'This commit was not reviewed. Comment /review to request another review.')
     ) s (state, status, conclusion, title, summary)
     where s.state = p_state
 $$;
@@ -27075,7 +29952,7 @@ exception when others then
     if devart_private.is_of_the_moment(sqlstate) then
         raise;
     end if;
-    raise log 'GitHub was not told how % stands: % %', p_id, sqlstate, sqlerrm;
+    raise log 'could not report the status of % to GitHub: % %', p_id, sqlstate, sqlerrm;
 end
 $$;
 
@@ -27129,7 +30006,7 @@ $$;
 
 -- An agent has taken a task of a run: the check run says so with the same commit. It is the last
 -- thing before that, since whoever ends or pauses the run waits for the link; and it locks
--- devart.stops first, as the commit would and who pauses has done (docs/decisions/stops.md). Where
+-- devart.stops first, as the commit would and who pauses has done (docs/design/stops.md). Where
 -- somebody is just telling of the run, maintain() does it.
 create or replace function devart_private.tell_taken_run()
 returns trigger language plpgsql security definer
@@ -27302,14 +30179,15 @@ begin
     if v_number is null and not coalesce(
         redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
         perform devart_private.refuse_argument(
-            'delivery_id', 'must be what GitHub calls the delivery: a UUID or a number');
+            'delivery_id', 'must be a GitHub delivery ID: a UUID or a number');
     end if;
     if devart_private.put_message('github.redelivery', null, jsonb_build_object(
         'guid', case when v_number is null then redeliver_github.delivery_id end,
         'delivery_id', v_number)) is null
     then
         perform devart_private.refuse_argument(
-            'delivery_id', 'cannot be asked for: no bridge to GitHub was ever started', '55000');
+            'delivery_id', 'cannot be redelivered: the GitHub bridge has never been started',
+            '55000');
     end if;
     insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
     on conflict (guid) do update set asked_at = excluded.asked_at;
@@ -27747,7 +30625,7 @@ begin
            where lower(i.account) = lower(split_part(p_repository, '/', 1)) and i.state = 'active')
     then
         perform devart_private.refuse_argument('repository', format(
-            'names none that a rule or an installation covers: %s', p_repository), 'P0002');
+            'is not covered by a rule or an App installation: %s', p_repository), 'P0002');
     end if;
     return jsonb_populate_record(null::devart_private.pull_requests, jsonb_build_object(
         'name', p_repository, 'pull_number', p_pull_number, 'installation_id', coalesce(
@@ -27771,7 +30649,8 @@ begin
     if p_lease_token is not null then
         perform devart_private.lock_lease(p_task_id, p_lease_token);
     elsif coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
-        raise exception 'agents do this only for a task in their hands, with its lease'
+        raise exception 'an agent can do this only for a task that it has claimed, with '
+            'its lease token'
             using errcode = '42501';
     else
         perform devart_private.require_supervisor('tasks');
@@ -27852,9 +30731,9 @@ begin
        and not coalesce(devart_private.still_counts(v_approval), false) then
         if octet_length(p_words) > 262144 then
             perform devart_private.refuse_argument(
-                'approved', 'goes with words of 256 KiB at most: people read them');
+                'approved', 'allows at most 256 KiB of text, because an approver must read it');
         end if;
-        raise exception 'people have not approved exactly these words'
+        raise exception 'this exact text has not been approved'
             using errcode = '55000',
             detail = jsonb_build_object('field', 'approved', 'action', p_words)::text;
     end if;
@@ -27873,7 +30752,8 @@ begin
         return;
     elsif 'publish' = any (devart.acts_to_approve(p_task_id)) then
         perform devart_private.refuse_argument(
-            'review.event', 'must not be APPROVE for work from outside before people approve that',
+            'review.event', 'must not be APPROVE for a task with untrusted input unless an '
+            'approver allows it',
             '42501');
     end if;
 end
@@ -27948,7 +30828,7 @@ declare
 begin
     if p_link.id is null and v_check ->> 'conclusion' is null then
         perform devart_private.refuse_argument(
-            'check.status', 'must be completed: without a task nobody would complete it');
+            'check.status', 'must be completed for a check that has no task');
     elsif v_head is null then
         perform devart_private.refuse_argument(
             'check.head_sha', 'must be given: devart has not heard of this pull request');
@@ -28040,7 +30920,7 @@ begin
     -- (What is done is not in progress.)
     return case when v_found ->> 'conclusion' is null then p_check || v_summary else v_found end;
 exception when invalid_parameter_value then
-    raise log 'a result says nothing to GitHub: %', sqlerrm;
+    raise log 'a task result was not posted to GitHub: %', sqlerrm;
     return p_check || v_summary;
 end
 $$;
@@ -28057,7 +30937,7 @@ begin
     return devart_private.words_to_say(
         p_link, p_to, p_what, devart_private.feedback_part(p_what, p_result -> p_what));
 exception when invalid_parameter_value then
-    raise log 'a result says nothing to GitHub: %', sqlerrm;
+    raise log 'a task result was not posted to GitHub: %', sqlerrm;
     return null;
 end
 $$;
@@ -28153,11 +31033,12 @@ begin
         if 100 <= (select count(*) from devart_private.github_said s where s.link_id = v_link.id)
         then
             perform devart_private.refuse_argument(
-                'task_id', 'names a task for which 100 things were said: that is enough', '55000');
+                'task_id', 'names a task that has reached the limit of 100 posts to GitHub',
+                '55000');
         end if;
     elsif github_feedback.approved then
         perform devart_private.refuse_argument(
-            'task_id', 'must be given: people approve what a task says');
+            'task_id', 'must be given: approvals belong to a task');
     else
         v_to := devart_private.pull_request_to_answer(
             github_feedback.repository, github_feedback.pull_number);
@@ -28206,7 +31087,7 @@ begin
     insert into devart_private.github_files (pull_request_id, head_sha, is_truncated, failure)
     values (
         p_pull_request.id, p_head, false,
-        'GitHub is not asked: no bridge does it, or the App''s installation there is not active')
+        'cannot query GitHub: no bridge is enabled, or the App''s installation there is not active')
     on conflict do nothing;
 end
 $$;
@@ -28289,7 +31170,7 @@ declare
     v_link devart_private.github_links;
 begin
     if not devart_private.sees_all() and not devart.is_my_task(task_pull_request.task_id) then
-        raise exception 'only who sees the task may ask this' using errcode = '42501';
+        raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
     if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
         perform devart_private.refuse_argument(
@@ -28465,14 +31346,14 @@ declare
     v_caller uuid := devart.my_user_id();
 begin
     if not devart_private.sees_all() or devart.my_account_id() is not null then
-        raise exception 'only people who have a role may do this' using errcode = '42501';
+        raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     if p_user_id is distinct from v_caller and p_user_id is not null then
         perform devart_private.require_admin();
     end if;
     if coalesce(p_user_id, v_caller) is null then
         perform devart_private.refuse_argument(
-            'user_id', 'must be given by callers who are not people');
+            'user_id', 'must be given by callers who are not users');
     end if;
     return coalesce(p_user_id, v_caller);
 end
@@ -28493,11 +31374,11 @@ begin
     v_user_id := devart_private.telegram_link_owner(create_telegram_link_code.user_id);
     -- Not even admins: the code would let them act in another's name.
     if devart_private.is_api_caller() and v_user_id is distinct from devart.my_user_id() then
-        raise exception 'people may link only themselves' using errcode = '42501';
+        raise exception 'users may link only their own account' using errcode = '42501';
     end if;
     if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
         perform devart_private.refuse_argument(
-            'user_id', format('names nobody who has a role: %s', v_user_id), 'P0002');
+            'user_id', format('names no user with a role: %s', v_user_id), 'P0002');
     end if;
     code := devart_private.new_telegram_code();
     expires_at := now() + interval '10 minutes';
@@ -28554,7 +31435,7 @@ begin
                                   then s.guessing_since else now() end
     returning s.guesses into v_guesses;
     if v_guesses > 5 then
-        raise exception 'there were too many codes that are none: try again in ten minutes'
+        raise exception 'too many invalid codes: try again in ten minutes'
             using errcode = '55000';
     end if;
 end
@@ -28573,7 +31454,7 @@ begin
     if exists (
         select from devart_private.telegram_links l where l.telegram_user_id = p_telegram_user_id
     ) then
-        raise exception 'you are linked already: send /unlink before' using errcode = '55000';
+        raise exception 'you are already linked: send /unlink first' using errcode = '55000';
     end if;
     perform devart_private.check_telegram_guesses(p_telegram_user_id);
     perform devart_private.lock_user(c.user_id) from devart_private.telegram_link_codes c
@@ -28716,7 +31597,7 @@ begin
        or q.chat_id = (p_arguments ->> 'chat_id')::bigint
           and q.message_id = (p_arguments ->> 'message_id')::bigint;
     if not found then
-        raise exception 'people have decided this, or are not asked any more'
+        raise exception 'this request is already decided or no longer open'
             using errcode = '55000';
     end if;
     return v_question;
@@ -28739,7 +31620,8 @@ begin
         from devart.approvals a where a.id = v_question.approval_id
     ) then
         raise exception using errcode = '55000', message = format(
-            'not all of it is shown here: see it with devart inbox %s, and approve there',
+            'the request is not shown in full here: review it with devart inbox %s, and '
+            'approve there',
             v_question.approval_id);
     end if;
     v_decided := devart_private.as_person(p_person, $sql$
@@ -29304,7 +32186,7 @@ declare
 begin
     if old.ended_at is not null then
         perform devart_private.refuse_argument(
-            'status', format('of a sandbox that is %s stays as it is', old.status), '55000');
+            'status', format('of a sandbox that is %s cannot be changed', old.status), '55000');
     end if;
     new.changed_at := v_now;
     if new.status = 'RUNNING' then
@@ -29382,7 +32264,7 @@ begin
             select s.id from devart.agent_sandboxes s
             where s.task_id = p_task_id and s.ended_at is null),
         (select case when t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
-                    then 'its task has ended' else 'the lease of its task is over' end
+                    then 'its task has ended' else 'the lease of its task has ended' end
          from devart.tasks t where t.id = p_task_id),
         true);
 end
@@ -29398,7 +32280,7 @@ begin
         array(
             select s.id from devart.agent_sandboxes s
             where s.agent_id = new.id and s.task_id is null and s.ended_at is null),
-        'its agent was taken out of service', true);
+        'its agent was deactivated', true);
     return null;
 end
 $$;
@@ -29428,7 +32310,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_count int;
 begin
-    update devart.agent_sandboxes s set status = 'SUSPENDED', reason = 'people stopped or paused it'
+    update devart.agent_sandboxes s set status = 'SUSPENDED', reason = 'a user stopped or paused it'
     where s.id = any (p_ids) and s.status in ('REQUESTED', 'PROVISIONING', 'RUNNING');
     get diagnostics v_count = row_count;
     return v_count;
@@ -29501,7 +32383,8 @@ begin
     elsif v_allowed <> '[]' and not exists (
         select from jsonb_path_query(v_allowed, '$[*]') a
         where devart_private.fits_pattern(p_image, a #>> '{}')) then
-        perform devart_private.refuse_argument('image', 'is none that sandbox_images allows');
+        perform devart_private.refuse_argument(
+            'image', 'is not allowed by the setting sandbox_images');
     end if;
 end
 $$;
@@ -29712,7 +32595,8 @@ begin
     end if;
     if p_sandbox.task_id is null then
         perform devart_private.refuse_argument(
-            'task_id', 'must be given: only people open the network for no task', '55000');
+            'task_id', 'must be given: only users can open the network for a sandbox without a '
+            'task', '55000');
     end if;
     if 'egress' <> all (devart.acts_to_approve(p_sandbox.task_id)) then
         return null;
@@ -29721,7 +32605,8 @@ begin
     if v_approval_id is null then
         v_action := devart.sandbox_action(
             p_sandbox.image, p_sandbox.egress, p_sandbox.runtime_class);
-        raise exception 'egress needs an approval, since the task may speak for strangers: of "%"',
+        raise exception 'egress needs an approval, because the task has untrusted '
+            'input: approve "%"',
             v_action
             using errcode = '55000',
             detail = jsonb_build_object('field', 'egress', 'action', v_action)::text;
@@ -29747,7 +32632,7 @@ begin
     order by r.trouble is not null, r.runner limit 1;
     if not found then
         perform devart_private.refuse_argument(
-            'image', 'cannot be run: no runner of sandboxes is at work', '55000');
+            'image', 'cannot be run: no sandbox runner is online', '55000');
     elsif v_runner.trouble is not null then
         perform devart_private.refuse_argument(
             'image', format('cannot be run: %s', v_runner.trouble), '55000');
@@ -29773,7 +32658,7 @@ begin
         select count(*) from devart.agent_sandboxes s
         where s.agent_id = p_agent_id and s.ended_at is null) then
         perform devart_private.refuse_argument('agent_id', format(
-            'names an agent that has %s sandboxes: no more are allowed to one (the setting '
+            'names an agent that has %s sandboxes, which is the limit (the setting '
             'max_sandboxes_per_agent)', v_most_of_agent), '53400');
     elsif v_most <= (
         select count(*) from devart.agent_sandboxes s where s.ended_at is null) then
@@ -29840,7 +32725,7 @@ begin
         and (p_lease_token is null
              or v_task.lease_token = devart_private.seal_lease_token(p_lease_token)), false) then
         perform devart_private.refuse_argument(
-            'lease_token', 'is not the current lease of a task that the agent has in hand',
+            'lease_token', 'is not the current lease of a task that the agent has claimed',
             '55P03');
     end if;
     return v_task;
@@ -29950,7 +32835,7 @@ begin
     if p_sandbox.service_id is not null then
         v_answer := devart_private.hold_for_sandbox(p_sandbox);
         if not (v_answer ->> 'admitted')::boolean then
-            raise exception 'no money for a sandbox: %', v_answer ->> 'reason'
+            raise exception 'cannot reserve budget for a sandbox: %', v_answer ->> 'reason'
                 using errcode = '53400', detail = jsonb_build_object('refusal', v_answer)::text;
         end if;
         update devart.agent_sandboxes s
@@ -30159,7 +33044,7 @@ begin
     end if;
     if devart_private.sandbox_is_stopped(p_sandbox) then
         v_answer := jsonb_build_object(
-            'admitted', false, 'code', 'paused', 'reason', 'people stopped or paused it');
+            'admitted', false, 'code', 'paused', 'reason', 'a user stopped or paused it');
     elsif p_sandbox.service_id is not null then
         v_answer := devart_private.hold_for_sandbox(p_sandbox);
     else
@@ -30278,7 +33163,7 @@ begin
     for share;
     if not found then
         perform devart_private.refuse_argument(
-            'lease_token', 'is over: another process makes these sandboxes by now', '55P03');
+            'lease_token', 'has ended: another process now runs these sandboxes', '55P03');
     end if;
 end
 $$;
@@ -30506,8 +33391,8 @@ declare
 begin
     if char_length(exchange_sandbox_token.idempotency_key) < 16 then
         perform devart_private.refuse_argument(
-            'idempotency_key', 'must have 16 characters or more that nobody can guess: whoever '
-            'knows it is given the answer again');
+            'idempotency_key', 'must have 16 or more unguessable characters: anyone who knows it '
+            'can replay the response');
     end if;
     return query
     update devart_private.sandbox_identities i
@@ -30628,8 +33513,8 @@ begin
        and not p_sandbox.is_opened_by_people and not devart_private.may_open_network()
        and 'egress' = any (devart.acts_to_approve(p_sandbox.task_id)) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox that reaches the network, which nobody approved, and '
-            'strangers may speak through its agent by now: ask for another', '55000');
+            'sandbox_id', 'names a sandbox that reaches the network without approval, and its '
+            'agent now has untrusted input: request a new sandbox', '55000');
     end if;
 end
 $$;
@@ -30646,7 +33531,7 @@ begin
         where i.sandbox_id = p_sandbox.id and t.status = 'IN_PROGRESS'
           and t.lease_expires_at > clock_timestamp()) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox of a lease that is over', '55P03');
+            'sandbox_id', 'names a sandbox whose lease has ended', '55P03');
     end if;
 end
 $$;
@@ -30770,16 +33655,16 @@ set search_path = pg_catalog, pg_temp as $$
         (s.id, s.status <> 'SUSPENDED' and s.expires_at <= now(), 'its time was up', false),
         (s.id, s.status = 'SUSPENDED' and s.changed_at <= now() - interval '7 days',
          'it was suspended for seven days', false),
-        (s.id, a.status = 'DEACTIVATED', 'its agent was taken out of service', true),
+        (s.id, a.status = 'DEACTIVATED', 'its agent was deactivated', true),
         (s.id, s.task_id is not null and not exists (
             select from devart_private.sandbox_identities i join devart.tasks t
                 on t.id = s.task_id and t.lease_token = i.lease_token
             where i.sandbox_id = s.id and t.status = 'IN_PROGRESS'),
-         'the lease of its task is over', true),
+         'the lease of its task has ended', true),
         (s.id, s.task_id is null and s.status <> 'SUSPENDED' and greatest(
              s.requested_at, s.changed_at, s.last_used_at, a.last_heartbeat_at)
              <= now() - make_interval(secs => s.idle_seconds),
-         'nobody used it, and its agent was silent', false)
+         'it was idle, and its agent sent no heartbeat', false)
     ) as e (id, applies, reason, is_fenced)
     where s.ended_at is null and s.status <> 'TERMINATING' and e.applies
 $$;
@@ -30824,7 +33709,7 @@ declare
 begin
     with lost as (
         update devart.agent_sandboxes s
-        set status = 'LOST', reason = 'no runner said that it is gone'
+        set status = 'LOST', reason = 'no runner confirmed that it ended'
         where s.id = any (p_ids) and s.status = 'TERMINATING'
         returning s.id
     )
@@ -31080,6 +33965,7 @@ begin
 end
 $$;
 
+-- This and complete_step_as serve an API of 0.3.0 during an upgrade.
 create or replace function devart_private.begin_step_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
 )
@@ -31104,6 +33990,45 @@ begin
     caller_claims := set_config('request.jwt.claims', caller_claims, true);
     caller_role := set_config('role', caller_role, true);
     return query select * from devart.complete_step(
+        task_id => task_id, lease_token => lease_token, key => key, result => result,
+        hold_id => hold_id, usage => usage, amount_usd => amount_usd);
+end
+$$;
+
+-- begin_step_as with the result in the key order in which it was saved.
+create or replace function devart_private.begin_step_json_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
+)
+returns table (status text, result json, tries int, cost_usd numeric, approval_id uuid)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_result jsonb;
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    select * into status, v_result, tries, cost_usd, approval_id
+    from devart.begin_step(task_id, lease_token, key, effect);
+    if v_result is not null then
+        select s.result_json into result from devart.task_steps s
+        where s.task_id = task_id and s.key = key and s.result_json::jsonb = v_result;
+        result := coalesce(result, v_result::json);
+    end if;
+    return next;
+end
+$$;
+
+create or replace function devart_private.complete_step_json_as(
+    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, result json,
+    hold_id uuid, usage jsonb, amount_usd numeric
+)
+returns table (status text, lease_expires_at timestamptz, settlement jsonb) language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    return query select * from devart.complete_step_json(
         task_id => task_id, lease_token => lease_token, key => key, result => result,
         hold_id => hold_id, usage => usage, amount_usd => amount_usd);
 end
@@ -31332,7 +34257,7 @@ create or replace function devart_private.put_off_row(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    raise log '% of % met %: %', p_step, p_id, p_sqlstate, p_reason;
+    raise log '% of % failed with %: %', p_step, p_id, p_sqlstate, p_reason;
     insert into devart_private.put_off_rows as p (step, row_id, sqlstate, reason, retry_at)
     values (p_step, p_id, p_sqlstate, left(p_reason, 1000), now() + interval '1 minute')
     on conflict (step, row_id) do update
@@ -31351,7 +34276,7 @@ begin;
 -- What time causes. maintain() may be called from anywhere, at any rate: one caller at a time
 -- works, the others return at once, and each step is bounded, by rows and by time.
 --
--- Each step that locks anything is a transaction of its own (docs/decisions/maintenance.md), and
+-- Each step that locks anything is a transaction of its own (docs/design/maintenance.md), and
 -- keeps to the lock order for itself.
 
 -- Lets these tasks go, which wait for nothing any more.
@@ -31629,6 +34554,7 @@ begin
     when 'tasks_forgotten' then return devart_private.forget_old_tasks(500);
     when 'runs_forgotten' then return devart_private.forget_old_runs(100);
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
+    when 'model_calls_forgotten' then return devart_private.forget_old_model_calls(1000);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
     when 'embedder_recalled' then return devart_private.recall_embedder();
     when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);
@@ -31692,7 +34618,8 @@ declare
         'titles_indexed', 'estimates_reckoned', 'charges_added_up', 'days_recounted',
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
-        'holds_forgotten', 'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
+        'holds_forgotten', 'model_calls_forgotten',
+        'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
         'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
@@ -31908,7 +34835,7 @@ returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.sees_all() then
-        raise exception 'only those who have a role may see this' using errcode = '42501';
+        raise exception 'only users with a role may see this' using errcode = '42501';
     end if;
 end
 $$;
@@ -31993,7 +34920,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the parts work: periodic work (seconds_since_success; put_off: rows that it met an error
--- with), bridges, and the outbox by topic. Errors of deliveries are for admins. Errors: 42501.
+-- with), bridges, sandbox runners, and the outbox by topic. Errors of deliveries are for admins.
+-- Errors: 42501.
 create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -32006,6 +34934,11 @@ begin
             'seconds_since_success', devart_private.seconds_since_maintenance(),
             'put_off', (select count(*) from devart_private.put_off_rows)),
         'bridges', devart_private.bridges(),
+        'sandbox_runners', (
+            select coalesce(jsonb_agg(jsonb_build_object(
+                'name', r.runner, 'is_alive', r.seen_at > now() - interval '1 minute',
+                'problem', r.trouble) order by r.runner), '[]')
+            from devart_private.sandbox_runners r),
         'outbox', (
             select coalesce(jsonb_agg(
                 case when v_sees_errors then to_jsonb(t)
@@ -32022,7 +34955,7 @@ begin;
 -- What pages can follow while it changes: the publication that Supabase Realtime reads, with the
 -- tables that lists and boards show. What goes with their rows (history, ledger, votes) a page
 -- fetches when they change. Why these, and how much of an old row there is to see:
--- docs/decisions/realtime-tables.md.
+-- docs/design/realtime.md.
 --
 -- Nothing is taken out that others put in. What would take another's rights, or make a table
 -- unchangeable, is left as it is.
@@ -32065,11 +34998,11 @@ begin
                 execute format('alter publication supabase_realtime add table %s', v_table.name);
             end if;
         exception when insufficient_privilege then
-            raise notice 'pages do not follow %: %', v_table.name, sqlerrm;
+            raise notice 'the console gets no live updates for %: %', v_table.name, sqlerrm;
         end;
     end loop;
 exception when insufficient_privilege then
-    raise notice 'there is no publication for pages: %', sqlerrm;
+    raise notice 'there is no publication for live updates: %', sqlerrm;
 end
 $$;
 
@@ -32097,7 +35030,7 @@ commit;
 begin;
 -- Which rows of a table a role sees, for devart-realtime: replication brings rows past policies.
 -- So it puts this condition to each of them, in the role and with the claims of whoever listens.
--- Why it does not look the row up: docs/decisions/realtime.md.
+-- Why it does not look the row up: docs/design/realtime.md.
 
 -- condition: of the policies for reading; null when the role sees no row.
 -- looks_at: the columns that the condition reads.
@@ -32198,9 +35131,9 @@ commit;
 -- ---- sql/idempotent/900_policies.sql ----
 
 begin;
--- Row level security (docs/access.md): one permissive policy per role and action. What people may
--- change, devart.may_write decides by its area, for service accounts too.
--- (select f()) makes Postgres evaluate f once per statement instead of once per row.
+-- Row level security (docs/operations/access.md): one permissive policy per role and action. What
+-- people may change, devart.may_write decides by its area, for service accounts too. (select f())
+-- makes Postgres evaluate f once per statement instead of once per row.
 
 do $$
 declare
@@ -32354,6 +35287,17 @@ create policy service_prices_read on devart.service_prices for select to authent
 create policy service_prices_read_usable on devart.service_prices for select to devart_agent
     using (service_id in (select s.id from devart.service_registry s));
 
+-- models and their calls: changed by functions only
+create policy models_read on devart.models for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_catalog_read on devart.model_catalog for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_calls_read on devart.model_calls for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy model_calls_read_own on devart.model_calls for select to devart_agent
+    using (agent_id = (select devart.my_agent_id()) or devart.is_my_task(task_id));
+create policy model_calls_read_all on devart.model_calls for select to devart_grafana using (true);
+
 -- sums of the ledger, and what they are compared with
 create policy usage_days_read on devart.usage_days for select to authenticated
     using ((select devart.get_my_role()) is not null);
@@ -32484,6 +35428,778 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/920_comments_tasks.sql ----
+
+begin;
+-- Descriptions: Tasks.
+--
+-- psql, PostgREST and Studio show the comments of this folder, and `make docs` builds the SQL
+-- reference from them, with one section for each file.
+-- A function is named without its arguments unless it is overloaded.
+
+comment on function devart.create_task is
+    'Creates a task and returns its row. Without a priority it inherits its parent''s, or is '
+    'MEDIUM. timeout_seconds limits each attempt. The same idempotency_key returns the first '
+    'task, or raises 23505 if the other arguments differ.';
+comment on function devart.create_tasks is
+    'Creates tasks from a JSON array and returns their ids in order. Each element takes the '
+    'arguments of create_task, except depends_on and needs_approval.';
+comment on function devart.update_task is
+    'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
+    'Editing approved content requires a new approval.';
+comment on function devart.cancel_task is
+    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends.';
+comment on function devart.retry_task is
+    'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
+comment on function devart.replay_task is
+    'Creates a copy of a task, optionally with another payload. The copy has no parent or run, '
+    'and names the original in replay_of.';
+comment on function devart.delete_task is
+    'Deletes a task that is not in progress, and cancels the tasks that depend on it. Its history '
+    'is kept.';
+comment on function devart.change_tasks is
+    'Applies an action (cancel, retry, delete, pause or resume) to up to 200 tasks. Returns each '
+    'task''s new status, or the problem that prevented the change.';
+comment on function devart.find_tasks is
+    'Returns the ids of visible tasks that match all non-null filters, newest first. q searches '
+    'titles.';
+comment on function devart.find_by_short_id is
+    'Finds tasks, runs, approvals, agents, services, sandboxes and documents by the last eight '
+    'characters of their id.';
+comment on function devart.task_counts is
+    'Counts matching tasks by status. is_more means that counting stopped: at 100,000, or at '
+    '1,000 for filtered or finished tasks.';
+comment on function devart.task_children is
+    'Lists up to 1,000 children of a task, with what they and their descendants have spent and '
+    'hold.';
+comment on function devart.task_phases is
+    'Lists the statuses that a task has been in, with their times and the cost of each attempt.';
+comment on function devart.task_messages is
+    'Lists the latest 100 outbox messages about a task, with their delivery state.';
+comment on function devart.why is
+    'Explains why a task is not done: a sentence, since and until when, and who or what can move '
+    'it on.';
+comment on function devart.waits_for is
+    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children`.';
+comment on function devart.stuck_tasks is
+    'Returns the rows of the view devart.stuck.';
+comment on function devart.trust_task is
+    'Marks a task with untrusted input as internal. Existing descendants and dependents keep '
+    'their mark. For supervisors; audited.';
+comment on function devart.acts_to_approve is
+    'Lists the actions (once, publish, egress) for which a task with untrusted input still needs '
+    'approval.';
+comment on function devart.emergency_stop is
+    'Stops all new work and spending from the commit on. Work in flight may complete and settle. '
+    'For supervisors.';
+comment on function devart.resume_work is
+    'Ends the emergency stop and returns whether there was one. Individual pauses stay.';
+comment on function devart.pause is
+    'Stops one agent, service, run or task, as kind says. A run or task is paused with its '
+    'descendants. For supervisors.';
+comment on function devart.resume is
+    'Ends a pause and returns whether there was one.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/921_comments_agents.sql ----
+
+begin;
+-- Descriptions: Agents and leases.
+
+comment on function devart.register_agent is
+    'Registers an agent. Returns its row as JSON, with its first API key, which is shown only '
+    'once.';
+comment on function devart.rotate_agent_key is
+    'Issues another API key for an agent. The older key works until it is revoked; at most two '
+    'can be live.';
+comment on function devart.revoke_agent_key is
+    'Revokes an agent''s API key, and the tokens exchanged for it, at once.';
+comment on function devart.agent_keys is
+    'Lists the ids and expiry times of an agent''s live keys, never the keys themselves.';
+comment on function devart.set_agent_activation is
+    'Deactivates an agent and requeues its tasks, or activates it again.';
+comment on function devart.find_agents is
+    'Returns the ids of visible agents with a status, newest first.';
+comment on function devart.agent_activity is
+    'Summarizes the current work and spending of up to 1,000 agents.';
+comment on function devart.agent_heartbeat is
+    'Records that an agent is alive and extends its leases, or only those in detail.lease_tokens. '
+    'Returns whether it should stop, the active stops and its RabbitMQ queues.';
+comment on function devart.claim_next_task is
+    'Leases the most urgent task that the agent can do, and returns it with its lease token. '
+    'Returns no row if there is none.';
+comment on function devart.claim_tasks is
+    'Leases up to max_tasks tasks. Repeating a call with the same claim_key returns the leases '
+    'that the agent still holds.';
+comment on function devart.start_task is
+    'Leases one specific task, as announced by a RabbitMQ message. Returns no row if it is no '
+    'longer available.';
+comment on function devart.room_for_tasks is
+    'Returns how many more tasks the calling agent may claim under max_tasks_in_hand.';
+comment on function devart.extend_lease is
+    'Extends the lease on a task. Raises 55P03 if the token is not the current one.';
+comment on function devart.complete_task is
+    'Marks a task DONE with its result. Repeating the call under the same lease succeeds; any '
+    'other token raises 55P03.';
+comment on function devart.complete_tasks is
+    'Completes many tasks in one statement. Returns DONE, LEASE_LOST or RESULT_REFUSED for each.';
+comment on function devart.report_task_failure is
+    'Records a failed attempt. The task is retried with backoff, or fails permanently if it is '
+    'not retryable or has no retries left.';
+comment on function devart.release_task is
+    'Requeues a claimed task at once without using a retry.';
+comment on function devart.decline_task is
+    'Offers a claimed task to other agents without using a retry. A task with required '
+    'capabilities fails instead, unless for_now is true.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/922_comments_steps.sql ----
+
+begin;
+-- Descriptions: Steps and waits.
+
+comment on function devart.begin_step is
+    'Starts a step. Returns RUNNING if the agent should run it, DONE with the saved result, or '
+    'ASKED if the task now awaits approval. effect is pure, idempotent or once.';
+comment on function devart.complete_step is
+    'Saves a step''s result (up to 1 MiB), settles its hold if one is given, and extends the '
+    'lease, in one transaction.';
+comment on function devart.complete_step_json is
+    'Works like complete_step, and also keeps the order of the result''s keys, in '
+    'task_steps.result_json.';
+comment on function devart.fail_step is
+    'Records a step''s error. The step can run again; one with the effect once needs approval '
+    'first.';
+comment on function devart.confirm_step is
+    'Confirms that an interrupted once step did happen, so that its task continues with this '
+    'result. For supervisors.';
+comment on function devart.await_event is
+    'Waits for an event with this name and key. Returns the outcome, or null if the task is now '
+    'WAITING and its lease has ended. otherwise is the payload on timeout.';
+comment on function devart.await_children is
+    'Waits until all children of the task have ended. Returns up to 1,000 of them, or null if the '
+    'task is now WAITING.';
+comment on function devart.sleep_until is
+    'Waits until a time. Returns the outcome, or null if the task is now WAITING.';
+comment on function devart.emit_event is
+    'Emits an event and wakes the tasks that wait for it. Only the first event with a name and '
+    'key counts; it is kept for 30 days.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/923_comments_budgets.sql ----
+
+begin;
+-- Descriptions: Budgets and prices.
+
+comment on function devart.reserve_charge is
+    'Creates a hold for estimate_usd, or for the price of usage. With both, the dollars are held '
+    'and usage is the call''s maximum. With neither, recent costs decide. A refusal is a result '
+    'with admitted = false, not an error.';
+comment on function devart.dispatch_task is
+    'Reserves like reserve_charge. With ask, a refusal for lack of budget also ends the lease and '
+    'makes the task await approval.';
+comment on function devart.mark_dispatched is
+    'Records that the hold''s call is being sent, so that it counts as spent if the hold expires. '
+    'If it returns false, do not make the call. With first, only the first caller gets true.';
+comment on function devart.extend_charge is
+    'Adds more_usd, or the price of more usage, to an open hold, and makes it last at least '
+    'ttl_seconds more. A refusal leaves the hold unchanged.';
+comment on function devart.settle_charge is
+    'Replaces a hold by the real cost, in dollars or as usage at the hold''s prices. A cost above '
+    'the hold is charged in full. After expiry, it replaces the presumed amount once.';
+comment on function devart.release_charge is
+    'Releases a hold whose call cost nothing. Returns false if the hold was already closed.';
+comment on function devart.charge_service is
+    'Records money spent without a hold, even over budget. With spent = false, it checks budgets '
+    'and stops first and can be refused.';
+comment on function devart.correct_charge is
+    'Corrects a charge to amount_usd by adding an adjustment to the ledger. For admins; audited.';
+comment on function devart.find_charges is
+    'Returns the ids of a service''s visible charges in a time range, newest first.';
+comment on function devart.increase_budget is
+    'Raises a service''s budget by amount_usd or to budget_usd. If that makes room, the '
+    'suspension ends and waiting tasks continue. For supervisors.';
+comment on function devart.update_service is
+    'Edits a service. changes maps columns to new values. A new period or time zone starts a new '
+    'budget period. For admins.';
+comment on function devart.defer_service is
+    'Defers a rate-limited service: until the given time its tasks are not claimed and no holds '
+    'are made. Agents can only lengthen a deferral.';
+comment on function devart.update_budget is
+    'Edits a budget. changes maps columns to new values. For admins.';
+comment on function devart.delete_budget is
+    'Deletes a budget. Its past spending stays in devart.budget_windows. For admins.';
+comment on function devart.find_budgets is
+    'Returns the ids of visible budgets with a scope, a scope id or both, newest first.';
+comment on function devart.name_of_budget is
+    'Returns the name of the agent, task, workflow or user that a budget limits.';
+comment on function devart.set_service_price is
+    'Sets the price of a unit in US dollars, from effective_from or now. A call that uses more '
+    'than above_units pays usd_per_unit_above for each unit. Open holds keep their prices. For '
+    'admins.';
+comment on function devart.correct_service_price is
+    'Corrects a price, its start or its threshold. Null arguments stay unchanged. For admins.';
+comment on function devart.end_service_price is
+    'Ends a price at effective_to or now, after which its unit is refused. A price that has not '
+    'started is withdrawn. For admins.';
+comment on function devart.round_up_usd is
+    'Rounds an amount up to a millionth of a dollar.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/924_comments_costs.sql ----
+
+begin;
+-- Descriptions: Models and cost reports.
+
+comment on function devart.add_model is
+    'Adds a model to the gateway, or updates the one with this name. Prices are US dollars per '
+    'million tokens. The provider, prices and output limit default to devart.model_catalog. For '
+    'admins.';
+comment on function devart.remove_model is
+    'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
+comment on function devart.gateway_token is
+    'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
+comment on function devart.model_call_bodies is
+    'Returns the stored request and response of a model call. Returns no row while the call runs, '
+    'or if they were not stored or have expired.';
+comment on function devart.usage_by is
+    'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
+    'workflow, kind and unit.';
+comment on function devart.costs_by_kind is
+    'Reports count, total, mean, median, p95, failure rate and waste for each kind of task first '
+    'charged between two UTC days.';
+comment on function devart.task_costs is
+    'Reports what a task and its descendants have cost, how much was wasted, and the cost of each '
+    'attempt.';
+comment on function devart.flag_costly_tasks is
+    'Checks the last 30 days for tasks that cost far more than others of their kind, and flags '
+    'them.';
+comment on function devart.unflag_task is
+    'Accepts a flagged task''s cost as expected, with a reason. For supervisors.';
+comment on function devart.overview is
+    'Returns the figures of the console''s overview: spending, budgets, tasks, agents and inbox '
+    'counts.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/925_comments_approvals.sql ----
+
+begin;
+-- Descriptions: Approvals.
+
+comment on function devart.inbox is
+    'Lists what needs a user''s attention, oldest first: approvals, failures, paused schedules, '
+    'stops and tasks that cannot move.';
+comment on function devart.snooze is
+    'Hides an inbox item from the caller until a time, at most a year ahead.';
+comment on function devart.acknowledge_failure is
+    'Removes a failed task from everyone''s inbox until it fails again.';
+comment on function devart.request_approval is
+    'Requests approval of an exact action for a claimed task. While the status is PENDING, the '
+    'task waits and its lease has ended. The same key and action return the decision later.';
+comment on function devart.decide_approval is
+    'Votes on an approval: approve, reject, revise, delegate (with delegate_to) or, for a budget, '
+    'substitute (with service_id).';
+comment on function devart.consume_approval is
+    'Uses an approval, once, in the transaction that performs the action. digest is the SHA-256 '
+    'of the bytes about to be sent or run.';
+comment on function devart.find_approvals is
+    'Returns the ids of visible approvals with a status, newest first.';
+comment on function devart.approval_trust is
+    'Returns external if an approval request may contain untrusted input, otherwise internal.';
+comment on function devart.request_grant is
+    'Requests a standing grant for actions that match a pattern, in which * is one word and ** is '
+    'anything. It applies once it is approved.';
+comment on function devart.end_grant is
+    'Revokes a standing grant, or withdraws the request for it.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/926_comments_workflows.sql ----
+
+begin;
+-- Descriptions: Workflows and schedules.
+
+comment on function devart.create_workflow is
+    'Validates a definition and stores it as a workflow or its next version. An unchanged '
+    'definition returns the existing version.';
+comment on function devart.set_workflow_activation is
+    'Allows or forbids new runs of a workflow version. Open runs continue.';
+comment on function devart.trigger_workflow is
+    'Validates the variables, starts a run and returns its id. The same idempotency_key returns '
+    'the first run.';
+comment on function devart.check_workflow_completion is
+    'Returns the status of a run.';
+comment on function devart.run_templates is
+    'Lists the task templates of a run with their status, times and cost.';
+comment on function devart.run_cost is
+    'Returns the total cost of a run, including the descendants of its tasks.';
+comment on function devart.run_costs is
+    'Lists the tasks of a run and their descendants, each with its own and its total cost.';
+comment on function devart.find_runs is
+    'Returns the ids of visible runs that match all non-null filters, newest first.';
+comment on function devart.cancel_run is
+    'Cancels a run and its open tasks.';
+comment on function devart.retry_run is
+    'Continues a failed or cancelled run. Tasks that succeeded are not run again.';
+comment on function devart.fork_run is
+    'Starts a new run at the template from_key, reusing the results that do not depend on it. '
+    'variables overrides variables, and without removes them.';
+comment on function devart.render_template is
+    'Fills the {{ ... }} placeholders of a text from variables.';
+comment on function devart.create_schedule is
+    'Creates a cron schedule for the newest active version of a workflow. overlap is skip, allow '
+    'or cancel_previous.';
+comment on function devart.update_schedule is
+    'Edits a schedule. changes maps columns to new values; is_active pauses or resumes it.';
+comment on function devart.delete_schedule is
+    'Deletes a schedule. Its runs are kept.';
+comment on function devart.next_starts is
+    'Returns the next n start times of a schedule, up to 100.';
+comment on function devart.preview_starts is
+    'Returns the next n start times of a cron expression in a time zone.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/927_comments_knowledge.sql ----
+
+begin;
+-- Descriptions: Knowledge and marketplace.
+
+comment on function devart.add_knowledge is
+    'Adds a document of text or Markdown, or replaces the one with the same source. It is '
+    'searchable by keyword at once, and by meaning once it is embedded.';
+comment on function devart.delete_knowledge is
+    'Deletes a document with its passages and vectors. Returns false if there is none.';
+comment on function devart.search_knowledge is
+    'Returns the passages that best match a query by keyword and by meaning. filter is JSON that '
+    'their metadata must contain. Uses only keywords until prepare_search returns true.';
+comment on function devart.prepare_search is
+    'Requests the embedding of a query. Returns true when it is ready, or when none can be made '
+    'at present.';
+comment on function devart.match_knowledge is
+    'Returns the passages nearest to a vector that the caller supplies.';
+comment on function devart.search_terms is
+    'Returns the terms that a keyword search for this query looks up, 32 at most.';
+comment on function devart.knowledge_with_words is
+    'Returns the passages that best match a query by keyword alone.';
+comment on function devart.publish_item is
+    'Publishes a version of a workflow or an agent in the marketplace.';
+comment on function devart.install_item is
+    'Installs a marketplace item, by default its newest release. For an agent, returns its API '
+    'key, which is shown only once.';
+comment on function devart.set_item_status is
+    'Sets a marketplace version to active, deprecated or yanked. Existing installs keep working.';
+comment on function devart.search_marketplace is
+    'Searches the names, descriptions and tags of marketplace items. by_use orders them by use in '
+    'the last 30 days.';
+comment on function devart.item_figures is
+    'Reports the uses, failure rate, median cost and p95 cost of a marketplace item over the last '
+    '30 days.';
+comment on function devart.agent_card is
+    'Returns the A2A 1.0 agent card of a marketplace agent that is served at url.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/928_comments_integrations.sql ----
+
+begin;
+-- Descriptions: Sandboxes, GitHub and Telegram.
+
+comment on function devart.request_sandbox is
+    'Requests a sandbox for an agent. egress lists the hosts that it may reach. It lasts '
+    'ttl_seconds, and no longer than the lease of its task.';
+comment on function devart.extend_sandbox is
+    'Extends a sandbox''s lifetime by seconds, up to sandbox_max_seconds from now.';
+comment on function devart.terminate_sandbox is
+    'Ends a sandbox and discards its files.';
+comment on function devart.use_sandbox is
+    'Authorizes and records an action in a sandbox: exec, logs, read or write.';
+comment on function devart.find_sandboxes is
+    'Returns the ids of visible sandboxes that match all non-null filters, newest first.';
+comment on function devart.sandbox_action is
+    'Returns the text to approve before a task with untrusted input gets a sandbox with network '
+    'access.';
+comment on function devart.set_github_rule is
+    'Sets which workflow or task a GitHub event starts, for a repository (owner/name), an owner '
+    '(owner/*) or all (*). For admins.';
+comment on function devart.delete_github_rule is
+    'Deletes a GitHub rule. Work that it started continues. For admins.';
+comment on function devart.github_feedback is
+    'Posts a comment, a check result or a review on a pull request. Agents can post only for '
+    'their current task. With approved, the exact text must have been approved.';
+comment on function devart.task_pull_request is
+    'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.webhook_deliveries is
+    'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
+comment on function devart.redeliver_github is
+    'Asks GitHub to send a webhook delivery again. For supervisors.';
+comment on function devart.verify_github_signature is
+    'Checks an X-Hub-Signature-256 header against a body and a secret, in constant time.';
+comment on function devart.create_telegram_link_code is
+    'Returns a single-use code that links a Telegram user to the caller''s account. Operators '
+    'name the account.';
+comment on function devart.has_telegram_link is
+    'Returns whether the caller''s account is linked to Telegram.';
+comment on function devart.unlink_telegram is
+    'Removes the Telegram link of the caller or, for admins, of another user.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/929_comments_administration.sql ----
+
+begin;
+-- Descriptions: Users, settings and operations.
+
+comment on function devart.users is
+    'Lists users with their roles. Admins also see viewers and invitations.';
+comment on function devart.invite_user is
+    'Invites an email address with a role, for seven days. For admins.';
+comment on function devart.set_user_role is
+    'Sets or, with null, removes another user''s role. Returns the API keys that the user has '
+    'issued. For admins.';
+comment on function devart.remove_user is
+    'Removes another user''s account or invitation. Returns the API keys that the user has '
+    'issued. For admins.';
+comment on function devart.create_service_account is
+    'Creates a service account with scopes and a role no higher than the caller''s. Returns its '
+    'first key, which is shown only once.';
+comment on function devart.rotate_service_key is
+    'Issues another key for a service account. The older key works until it is revoked; at most '
+    'two can be live.';
+comment on function devart.revoke_service_key is
+    'Revokes a service account''s key at once.';
+comment on function devart.service_account_keys is
+    'Lists the ids and expiry times of a service account''s live keys, never the keys themselves.';
+comment on function devart.delete_service_account is
+    'Deletes a service account and revokes its keys.';
+comment on function devart.audit_entries is
+    'Lists audit log entries that match all non-null filters, newest first. For admins.';
+comment on function devart.settings is
+    'Lists every setting with its value, default, description and JSON Schema.';
+comment on function devart.set_setting is
+    'Changes a setting, with immediate effect. For admins; audited.';
+comment on function devart.reset_setting is
+    'Restores a setting''s default, and makes it follow the defaults of future versions. For '
+    'admins.';
+comment on function devart.health is
+    'Reports the state of the scheduler, the bridges and the outbox.';
+comment on function devart.outbox_rows is
+    'Lists outbox messages, oldest first. only_buried selects dead letters.';
+comment on function devart.replay_outbox is
+    'Retries dead letters, by id or up to 1,000 of a topic. Returns how many.';
+comment on function devart.purge_outbox is
+    'Deletes dead letters, by id or up to 1,000 of a topic. Returns how many.';
+comment on function devart.saved_views is
+    'Lists the caller''s saved console views.';
+comment on function devart.save_view is
+    'Saves a console view for the caller, replacing one with the same page and name.';
+comment on function devart.delete_view is
+    'Deletes one of the caller''s saved console views.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/930_comments_helpers.sql ----
+
+begin;
+-- Descriptions: Helpers for policies and other functions.
+
+comment on function devart.my_id is
+    'Returns the id of the calling user, service account or agent, or null.';
+comment on function devart.my_user_id is
+    'Returns the id of the calling user, or null. Raises 28000 if the session has ended.';
+comment on function devart.my_account_id is
+    'Returns the id of the calling service account, or null.';
+comment on function devart.my_agent_id is
+    'Returns the id of the calling agent. Null for other callers, deactivated agents and task '
+    'tokens.';
+comment on function devart.my_task_id is
+    'Returns the task of the caller''s task token while its lease lasts, or null.';
+comment on function devart.my_tasks_in_progress is
+    'Returns the ids of the tasks that the calling agent is working on.';
+comment on function devart.get_my_role is
+    'Returns the role of the calling user or service account, or null.';
+comment on function devart.may_write is
+    'Returns whether the caller has at least this role and, for a service account, the scope of '
+    'this area.';
+comment on function devart.is_supervisor is
+    'Returns whether the caller is a user with the role supervisor or admin.';
+comment on function devart.is_my_task is
+    'Returns whether the calling agent created the task, or works on it or its parent.';
+comment on function devart.is_my_task_in_progress is
+    'Returns whether the calling agent is working on the task now.';
+comment on function devart.works_outside is
+    'Returns whether the calling agent is working on a task with untrusted input.';
+comment on function devart.child_of_earlier_attempt is
+    'Returns the child that an earlier attempt created under an idempotency key. Used by '
+    'create_task.';
+comment on function devart.task_request_digest is
+    'Returns the SHA-256 by which create_task recognizes a repeated request.';
+comment on function devart.query_embeddings is
+    'Returns the stored embeddings of a search query. Used by search_knowledge.';
+comment on function devart.readable_json is
+    'Returns a JSON value, or {"unreadable": "<reason>"} if clients could not parse it.';
+comment on function devart.uuid_v7 is
+    'Returns a new time-ordered UUID (version 7), strictly increasing within a session.';
+comment on function devart.generate_api_key is
+    'Generates an agent API key (dva_...) without storing it.';
+comment on function devart.generate_service_key is
+    'Generates a service account key (dvs_...) without storing it.';
+comment on function devart.hash_api_key is
+    'Returns the SHA-256 of an API key, the only form in which keys are stored.';
+comment on function devart.constant_time_equals is
+    'Compares two byte strings in constant time.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/935_comments_tables.sql ----
+
+begin;
+-- Descriptions: Tables and views.
+
+comment on table devart.agent_sandboxes is
+    'Sandboxes, with their desired and observed state. Created by request_sandbox.';
+comment on view devart.agent_status_summary is
+    'Agents and their tasks in progress, counted by agent status.';
+comment on table devart.agents is
+    'Registered agents with their capabilities and last heartbeat.';
+comment on table devart.alerts is
+    'Alerts of the last 30 days.';
+comment on table devart.approval_delegations is
+    'Votes that one user delegated to another.';
+comment on table devart.approval_grants is
+    'Standing grants: patterns of actions that are approved in advance.';
+comment on table devart.approval_votes is
+    'Votes on approvals.';
+comment on table devart.approvals is
+    'Approval requests and their decisions.';
+comment on table devart.audit_log is
+    'Who changed roles, keys, settings, documents and budgets. Readable by admins.';
+comment on table devart.budget_windows is
+    'Closed budget periods with what was spent in them.';
+comment on table devart.budgets is
+    'Spending limits by scope. A budget counts charges from its creation on.';
+comment on table devart.charges is
+    'The append-only ledger, partitioned by month. Old months hold daily sums.';
+comment on table devart.events is
+    'Emitted events, and events that tasks wait for.';
+comment on view devart.expected_hours is
+    'Expected spending per hour, based on the last seven days.';
+comment on table devart.github_rules is
+    'Rules that turn GitHub events into tasks or runs. The most specific repository wins.';
+comment on table devart.holds is
+    'Reservations of money and how they ended.';
+comment on view devart.knowledge_backlog is
+    'Passages that wait to be embedded or failed to be.';
+comment on table devart.knowledge_base is
+    'Documents and their passages. Written by add_knowledge.';
+comment on view devart.marketplace is
+    'The version of each marketplace item that is installed by default.';
+comment on table devart.marketplace_items is
+    'Published versions of workflows and agents.';
+comment on view devart.model_status is
+    'Each model with its provider, budget and prices per million tokens.';
+comment on view devart.queue_depth is
+    'Open tasks counted by status and priority.';
+comment on table devart.run_nodes is
+    'The state of each task template within a run.';
+comment on table devart.sandbox_uses is
+    'Who ran which command or accessed which path in a sandbox.';
+comment on table devart.schedule_starts is
+    'Each time that a schedule was due, with its run or the reason why none started.';
+comment on table devart.schedules is
+    'Cron schedules of workflows.';
+comment on table devart.service_accounts is
+    'Accounts for automation, with their role and scopes.';
+comment on table devart.service_prices is
+    'Prices per unit over time. A new price ends the previous one.';
+comment on table devart.service_registry is
+    'Services, each with its budget and the spending of its current period.';
+comment on view devart.service_status is
+    'Each service''s status and remaining budget.';
+comment on view devart.service_usage is
+    'Spending by service and day, up to the present moment.';
+comment on view devart.service_windows is
+    'The current budget period of each service.';
+comment on view devart.spending_forecast is
+    'Each service''s expected spending by the end of its period.';
+comment on table devart.stops is
+    'The emergency stop and the pauses that are in force.';
+comment on view devart.stuck is
+    'Open tasks that nothing will move on. Should be empty.';
+comment on table devart.system_settings is
+    'The current values of settings. Change them with set_setting.';
+comment on view devart.task_cost_summary is
+    'Cost statistics for each kind of task.';
+comment on table devart.task_dependencies is
+    'Which tasks wait for which.';
+comment on table devart.task_events is
+    'The append-only history of task status changes, partitioned by month.';
+comment on table devart.task_flags is
+    'Tasks flagged for unusual cost, with the statistics behind the flag.';
+comment on table devart.task_steps is
+    'Saved steps and the outcomes of waits.';
+comment on table devart.task_templates is
+    'The task templates of each workflow version.';
+comment on table devart.task_waits is
+    'What each WAITING task waits for.';
+comment on table devart.tasks is
+    'Tasks with their status, payload, lease and result.';
+comment on table devart.usage_days is
+    'Daily sums of the ledger, a few minutes behind. service_usage is current.';
+comment on table devart.usage_hours is
+    'Hourly sums of the ledger, for the forecast.';
+comment on table devart.user_roles is
+    'Each user''s role. Read on every request.';
+comment on view devart.workflow_run_progress is
+    'Each run''s task templates counted by status.';
+comment on table devart.workflow_runs is
+    'Runs of workflows, with their variables and status.';
+comment on table devart.workflows is
+    'Workflow versions.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/936_comments_columns.sql ----
+
+begin;
+-- Descriptions: Columns.
+
+comment on column devart.agent_sandboxes.begun_generation is
+    'The generation at which it was last started or suspended. Older reports are ignored.';
+comment on column devart.agent_sandboxes.changed_at is
+    'When the status last changed.';
+comment on column devart.agent_sandboxes.charge_id is
+    'The current hold. Null if the sandbox is free or not running.';
+comment on column devart.agent_sandboxes.egress is
+    'Reachable hosts (host:port) and networks. Empty means none.';
+comment on column devart.agent_sandboxes.enforced is
+    'The runner''s description of its isolation and of what it does not enforce.';
+comment on column devart.agent_sandboxes.generation is
+    'Incremented whenever the desired state changes.';
+comment on column devart.agent_sandboxes.idle_seconds is
+    'It ends after this long without use or a heartbeat from its agent. Null means never.';
+comment on column devart.agent_sandboxes.image_digest is
+    'The digest of its image, which it keeps after a suspension.';
+comment on column devart.agent_sandboxes.is_fenced is
+    'Whether it must end at once because its user lost access.';
+comment on column devart.agent_sandboxes.is_opened_by_people is
+    'Whether a user, not an agent, requested its network access.';
+comment on column devart.agent_sandboxes.missing_since is
+    'When the runner first failed to find it.';
+comment on column devart.agent_sandboxes.pay_at is
+    'When its hold is next settled.';
+comment on column devart.agent_sandboxes.phase_reason is
+    'The runner''s explanation of the status.';
+comment on column devart.agent_sandboxes.reason is
+    'Why it was suspended or ended.';
+comment on column devart.agent_sandboxes.task_id is
+    'The task whose lease it ends with.';
+comment on column devart.agents.active_task_count is
+    'Tasks in progress, as of the last heartbeat or scheduler round.';
+comment on column devart.agents.item_id is
+    'The marketplace item that it was installed from.';
+comment on column devart.approval_votes.is_revision is
+    'Whether this vote sends the request back for changes.';
+comment on column devart.approvals.decision is
+    'approve, substitute, reject, revise or expire. Null while pending or if withdrawn.';
+comment on column devart.approvals.detail is
+    'Details for the approver. For a budget: the service, the amount and the reason.';
+comment on column devart.approvals.is_own_request is
+    'Whether the requester approved it under self_approval.';
+comment on column devart.approvals.last_vote_at is
+    'Written by each vote, so that concurrent votes conflict.';
+comment on column devart.approvals.note is
+    'The comment of the deciding vote.';
+comment on column devart.approvals.preconditions is
+    'Expressions that must be true when the approval is used.';
+comment on column devart.approvals.trust is
+    'external if the action may contain untrusted input. See also approval_trust().';
+comment on column devart.approvals.usable_until is
+    'The deadline for performing the action.';
+comment on column devart.approvals.voided_at is
+    'When an edit or a retry revoked the approval.';
+comment on column devart.audit_log.login is
+    'The Postgres login used: authenticator for the API and PostgREST, devart_bridge_telegram for '
+    'Telegram.';
+comment on column devart.budgets.raised_usd is
+    'The part of budget_usd approved for single tasks in this period only.';
+comment on column devart.charges.kind is
+    'hold (reserved), settle (spent), release (unused part of a hold), overage (spent beyond a '
+    'hold) or adjustment (a correction).';
+comment on column devart.events.is_waking is
+    'Whether the scheduler still has waiting tasks to wake.';
+comment on column devart.github_rules.event is
+    'pull_request, or another GitHub event with an optional action: issues.opened, push.';
+comment on column devart.github_rules.priority is
+    'The priority of the task, or of workflow tasks whose template sets none.';
+comment on column devart.github_rules.repository is
+    'owner/name, owner/* or *, case-insensitive.';
+comment on column devart.github_rules.workflow is
+    'The name of the workflow whose newest version is started.';
+comment on column devart.holds.for_sandbox is
+    'Whether it pays for a sandbox, in which case only devart can settle it.';
+comment on column devart.marketplace_items.manifest is
+    'The workflow definition, or the agent''s capabilities, configuration and source.';
+comment on column devart.marketplace_items.name is
+    'owner/name, shared by all versions.';
+comment on column devart.marketplace_items.precedence is
+    'A sort key in semantic version order.';
+comment on column devart.run_nodes.overruns is
+    'How often creating its tasks ran out of time.';
+comment on column devart.run_nodes.tasks_of is
+    'The run that owns its tasks, which differs when a fork reuses results.';
+comment on column devart.schedule_starts.has_failed is
+    'Whether the start failed, as opposed to being skipped.';
+comment on column devart.schedules.due_at is
+    'next_at plus jitter.';
+comment on column devart.schedules.workflow is
+    'The name of the workflow whose newest active version is started.';
+comment on column devart.service_registry.held_usd is
+    'Reserved in the current period.';
+comment on column devart.service_registry.raised_usd is
+    'The part of budget_usd approved for single tasks in this period only.';
+comment on column devart.service_registry.spent_usd is
+    'Spent in the current period.';
+comment on column devart.task_templates.position is
+    'Its place in dependency order.';
+comment on column devart.task_waits.agent_id is
+    'The agent whose max_tasks_waiting_per_agent this wait counts toward.';
+comment on column devart.tasks.item_index is
+    'For a for_each task, its index in the list, from 0.';
+comment on column devart.tasks.lease_token is
+    'The lease token, encrypted. Functions take the token that the claim returned.';
+comment on column devart.tasks.needs_approval is
+    'Whether its current content must be approved before it runs.';
+comment on column devart.tasks.open_dependencies is
+    'The number of unfinished dependencies.';
+comment on column devart.tasks.replay_of is
+    'The task that this one copies, which may have been deleted.';
+comment on column devart.tasks.repository is
+    'The repository that an external task comes from. Null if unknown or several.';
+comment on column devart.tasks.request_digest is
+    'The digest of the request, for a task with an idempotency key.';
+comment on column devart.tasks.timeout_seconds is
+    'The time limit of each attempt, regardless of heartbeats.';
+comment on column devart.tasks.trust is
+    'external if it contains untrusted input. Only trust_task clears that.';
+comment on column devart.workflow_runs.cost_usd is
+    'The cost of its tasks and their descendants, seconds behind. run_cost() is exact.';
+comment on column devart.workflow_runs.priority is
+    'The priority of tasks whose template sets none.';
+comment on column devart.workflow_runs.reason is
+    'Why it failed or was cancelled.';
+comment on column devart.workflows.definition is
+    'The definition as it was submitted.';
+comment on column devart.workflows.item_id is
+    'The marketplace item that it was installed from.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/940_grafana_settings.sql ----
 
 begin;
@@ -32502,7 +36218,7 @@ begin
             -- end by mistake.
             ('default_transaction_read_only', 'on'),
             ('statement_timeout', '30s'),
-            -- Why: docs/decisions/grafana-role.md.
+            -- Why: docs/design/authorization.md.
             ('enable_seqscan', 'off'),
             ('max_parallel_workers_per_gather', '0'),
             ('jit', 'off')) d (name, value)
@@ -32608,7 +36324,7 @@ grant execute on function
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust),
+        devart.task_trust, timestamptz, timestamptz, text),
     devart.find_agents(devart.agent_status, uuid, int),
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),
@@ -32619,12 +36335,14 @@ grant execute on function
     -- Those with vectors by their names: where that type is, installations differ.
     devart.match_knowledge, devart.query_embeddings, devart.search_knowledge(text, int, jsonb),
     devart.knowledge_with_words(text, jsonb, int), devart.prepare_search(text),
+    devart.search_terms(text),
     devart.request_sandbox(uuid, text, uuid, jsonb, text[], int, text, uuid),
     devart.extend_sandbox(uuid, int), devart.terminate_sandbox(uuid, text),
     devart.use_sandbox(uuid, text, jsonb), devart.sandbox_action(text, text[], text),
     devart.find_sandboxes(devart.sandbox_status, uuid, uuid, boolean, uuid, int)
     to authenticated, devart_agent;
 grant execute on function
+    devart.find_by_short_id(text),
     devart.find_approvals(devart.approval_status, uuid, int),
     devart.inbox(uuid, int, boolean, text),
     devart.find_budgets(devart.budget_scope, uuid, uuid, int),
@@ -32706,6 +36424,7 @@ grant execute on function
     devart.report_task_failure(uuid, uuid, text, boolean, interval),
     devart.begin_step(uuid, uuid, text, text),
     devart.complete_step(uuid, uuid, text, jsonb, uuid, jsonb, numeric),
+    devart.complete_step_json(uuid, uuid, text, json, uuid, jsonb, numeric),
     devart.fail_step(uuid, uuid, text, text),
     devart.await_event(uuid, uuid, text, timestamptz, text, jsonb, text),
     devart.sleep_until(uuid, uuid, timestamptz, text),
@@ -32753,6 +36472,7 @@ grant execute on function
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
     devart_private.release_task_as, devart_private.begin_step_as, devart_private.complete_step_as,
+    devart_private.begin_step_json_as, devart_private.complete_step_json_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
@@ -32791,7 +36511,7 @@ begin
                 devart_private.extend_outbox(text, bigint[], uuid[], interval),
                 devart_private.return_outbox(text, bigint[], uuid[]),
                 devart_private.outbox_depth(text), devart_private.is_ready(),
-                devart_private.readiness(text[])
+                devart_private.readiness(text[]), devart_private.register_topic(text)
                 to %I', v_role);
     end loop;
 end
@@ -32822,7 +36542,7 @@ grant execute on function
 
 -- The bridge that embeds takes texts and brings vectors
 grant execute on function
-    devart_private.use_embedder(text, text[], text[], text, numeric),
+    devart_private.use_embedder(text, text[], text[], text, numeric, text[]),
     devart_private.claim_embeddings(boolean, int, interval),
     devart_private.store_embeddings(text, bytea[], real[], uuid, bigint, boolean),
     devart_private.return_embeddings(text, bytea[], text, boolean, float8, boolean, boolean)
@@ -32844,6 +36564,24 @@ grant execute on function
     devart_private.realtime_view(text, text, text), devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_realtime;
+
+-- Models and their calls
+grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
+grant select on devart.model_calls to authenticated, devart_agent;
+grant execute on function devart.add_model, devart.remove_model to authenticated;
+grant execute on function devart.model_call_bodies to authenticated, devart_agent;
+grant execute on function devart.gateway_token to devart_agent;
+
+-- The gateway begins and finishes calls for callers whose key it presents, and reads no table
+revoke all on all tables in schema devart, devart_private from devart_gateway;
+revoke all on all functions in schema devart, devart_private from devart_gateway;
+revoke all on schema devart, devart_private from devart_gateway;
+grant usage on schema devart_private to devart_gateway;
+grant execute on function
+    devart_private.begin_model_call, devart_private.renew_model_calls,
+    devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
+    devart_private.readiness(text[])
+    to devart_gateway;
 
 -- Grafana: the columns that dashboards/grafana shows, and those that the views it reads are made
 -- of. Nothing that people or agents wrote (titles, payloads, results, errors, details), no keys, no
@@ -32873,6 +36611,9 @@ grant select (id, name, description, status, budget_usd, period, time_zone, spen
     on devart.service_registry to devart_grafana;
 grant select (scope, scope_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;
+grant select (id, model_used, outcome, replayed, usage, cost_usd, first_byte_ms, duration_ms,
+              created_at)
+    on devart.model_calls to devart_grafana;
 reset role;
 commit;
 
@@ -32894,7 +36635,7 @@ begin
                  when r.rolname = 'devart_grafana' then greatest(v_all / 10, 5)
                  else greatest(v_all / 4, 20) end as most
         from pg_roles r
-        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime')
+        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway')
                or r.rolname ^@ 'devart_bridge_')
           and r.rolconnlimit = -1
     loop

@@ -10,7 +10,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     status?: components["schemas"]["AgentStatus"];
@@ -126,7 +126,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Make another key */
+        /** Create another key */
         post: {
             parameters: {
                 query?: never;
@@ -320,15 +320,15 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List what agents do */
+        /** List agent activity */
         get: {
             parameters: {
                 query?: {
-                    /** @description This one alone, whatever its status. */
+                    /** @description Only this agent, whatever its status. */
                     agent_id?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
-                    /** @description Of the last hours: their attempts. */
+                    /** @description How many hours of attempts to include. */
                     hours?: number;
                     limit?: number;
                     status?: components["schemas"]["AgentStatus"];
@@ -485,7 +485,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -520,11 +520,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What services will have spent */
+        /** Forecast service spend */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                 };
@@ -559,11 +559,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Tasks that stood out */
+        /** List cost anomalies */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -598,7 +598,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What services cost */
+        /** Get service costs */
         get: {
             parameters: {
                 query?: {
@@ -608,7 +608,7 @@ export interface paths {
                      * @example day,service
                      */
                     by?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
@@ -647,7 +647,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Export what services cost */
+        /** Export service costs */
         get: {
             parameters: {
                 query?: {
@@ -657,7 +657,7 @@ export interface paths {
                      * @example day,service
                      */
                     by?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
@@ -696,11 +696,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What tasks cost */
+        /** Get task costs */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
@@ -739,11 +739,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What was spent for nothing */
+        /** Get wasted spend */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
@@ -786,7 +786,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -883,7 +883,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     status?: components["schemas"]["ApprovalStatus"];
@@ -1029,7 +1029,7 @@ export interface paths {
             parameters: {
                 query?: {
                     actor?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     row_id?: string;
@@ -1070,7 +1070,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     scope?: "agent" | "task" | "run" | "user" | "total";
@@ -1194,9 +1194,10 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
+                    /** @description A service's id or name. */
                     service_id?: string;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
@@ -1278,7 +1279,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Say that a hold's call goes out */
+        /** Mark a hold as dispatched */
         post: {
             parameters: {
                 query?: never;
@@ -1444,9 +1445,10 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
+                    /** @description A service's id or name. */
                     service_id?: string;
                     /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
@@ -1563,7 +1565,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -1656,7 +1658,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Say whether the parts work */
+        /** Get component health */
         get: {
             parameters: {
                 query?: never;
@@ -1697,6 +1699,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @example 9f3a61c2 */
                     short_id: string;
                 };
                 cookie?: never;
@@ -1728,16 +1731,16 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What waits for people */
+        /** List the inbox */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
-                    /** @description Only what is of this kind. */
+                    /** @description Only items of this kind. */
                     kind?: "approval" | "task" | "run" | "schedule" | "stop" | "starved" | "stuck";
                     limit?: number;
-                    /** @description What you have put off, instead of the rest. */
+                    /** @description List your snoozed items instead. */
                     snoozed?: boolean;
                 };
                 header?: never;
@@ -1773,7 +1776,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Put something off */
+        /** Snooze an inbox item */
         post: {
             parameters: {
                 query?: never;
@@ -1814,7 +1817,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Say something about a pull request */
+        /** Post to a pull request */
         post: {
             parameters: {
                 query?: never;
@@ -1855,10 +1858,10 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
-                    /** @description The one of this source. */
+                    /** @description Only the document with this source. */
                     source?: string;
                 };
                 header?: never;
@@ -2014,12 +2017,12 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     /** @description Words that are all in name, description or tags. */
                     q?: string;
-                    /** @description By name when left out. */
+                    /** @description Default: by name. */
                     sort?: "name" | "use";
                     tag?: string;
                     type?: components["schemas"]["ItemType"];
@@ -2082,7 +2085,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -2245,7 +2248,7 @@ export interface paths {
             cookie?: never;
         };
         get?: never;
-        /** Say whether a version can be installed */
+        /** Set a version's status */
         put: {
             parameters: {
                 query?: never;
@@ -2438,7 +2441,7 @@ export interface paths {
             };
         };
         put?: never;
-        /** Keep a view */
+        /** Save a view */
         post: {
             parameters: {
                 query?: never;
@@ -2478,7 +2481,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Forget a view */
+        /** Delete a view */
         delete: {
             parameters: {
                 query?: never;
@@ -2519,7 +2522,7 @@ export interface paths {
                     cursor?: string;
                     limit?: number;
                     outcome?: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
-                    /** @description The model that was used. */
+                    /** @description The id or name of the model that was used. */
                     service_id?: string;
                     /** @description Begun at this time or later. */
                     since?: components["schemas"]["Timestamp"];
@@ -2705,6 +2708,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The model's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -2731,13 +2735,13 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List messages on their way out */
+        /** List outbox messages */
         get: {
             parameters: {
                 query?: {
-                    /** @description Only those that were given up. */
+                    /** @description Only dead letters. */
                     buried?: boolean;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     topic?: string;
@@ -2775,7 +2779,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Delete buried messages */
+        /** Delete dead letters */
         post: {
             parameters: {
                 query?: never;
@@ -2814,7 +2818,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Deliver buried messages again */
+        /** Replay dead letters */
         post: {
             parameters: {
                 query?: never;
@@ -2891,7 +2895,7 @@ export interface paths {
             parameters: {
                 query?: {
                     agent_id?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     /** @description Whether they have not ended. */
@@ -2934,7 +2938,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description Until it runs or has ended. 0: it is answered as it is. */
+                    /** @description Wait up to this long for it to run or end. 0 returns immediately. */
                     wait_seconds?: number;
                 };
                 header?: never;
@@ -3149,9 +3153,9 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description Go on until the sandbox ends. */
+                    /** @description Follow the log until the sandbox ends. */
                     follow?: boolean;
-                    /** @description Begin so many lines before its end. */
+                    /** @description Start this many lines from the end. */
                     tail_lines?: number;
                 };
                 header?: never;
@@ -3230,7 +3234,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -3412,7 +3416,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                 };
@@ -3449,7 +3453,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Preview the starts of a schedule to come */
+        /** Preview a cron expression */
         get: {
             parameters: {
                 query: {
@@ -3500,7 +3504,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -3521,7 +3525,7 @@ export interface paths {
             };
         };
         put?: never;
-        /** Make a service account */
+        /** Create a service account */
         post: {
             parameters: {
                 query?: never;
@@ -3595,7 +3599,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Make another key */
+        /** Create another key */
         post: {
             parameters: {
                 query?: never;
@@ -3674,7 +3678,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -3738,6 +3742,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3760,6 +3765,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3802,6 +3808,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3837,12 +3844,13 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Put a service off */
+        /** Defer a service */
         post: {
             parameters: {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3884,6 +3892,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3925,6 +3934,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3962,12 +3972,13 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -3991,6 +4002,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -4031,6 +4043,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                     price_id: string;
                 };
@@ -4074,6 +4087,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                     price_id: string;
                 };
@@ -4116,6 +4130,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    /** @description The service's id or name */
                     id: string;
                 };
                 cookie?: never;
@@ -4149,7 +4164,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -4188,7 +4203,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -4366,7 +4381,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Let everything go on */
+        /** Resume everything */
         post: {
             parameters: {
                 query?: never;
@@ -4404,14 +4419,14 @@ export interface paths {
             parameters: {
                 query?: {
                     agent_id?: string;
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     /**
                      * @description What must have happened to the task in the range: `created` (the default), `finished` or
                      *     `charged`.
                      */
                     event?: string;
-                    /** @description Only those that cost far more than their peers, or only the others. */
+                    /** @description Filter by whether a task is flagged as a cost anomaly. */
                     flagged?: boolean;
                     limit?: number;
                     priority?: components["schemas"]["TaskPriority"];
@@ -4420,7 +4435,7 @@ export interface paths {
                     /** @description Start of a time range, inclusive. See `event`. */
                     since?: components["schemas"]["Timestamp"];
                     status?: components["schemas"]["TaskStatus"];
-                    /** @description Only work from outside, or only the other. */
+                    /** @description Filter by whether a task comes from untrusted input. */
                     trust?: components["schemas"]["Trust"];
                     /** @description End of a time range, exclusive. */
                     until?: components["schemas"]["Timestamp"];
@@ -4563,7 +4578,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Take note of a failed task */
+        /** Acknowledge a failed task */
         post: {
             parameters: {
                 query?: never;
@@ -4641,7 +4656,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -4678,7 +4693,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What a task has cost */
+        /** Get a task's cost */
         get: {
             parameters: {
                 query?: never;
@@ -4760,7 +4775,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                 };
@@ -4879,7 +4894,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List what others were told about a task */
+        /** List a task's deliveries */
         get: {
             parameters: {
                 query?: never;
@@ -4916,7 +4931,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What a task may do outside */
+        /** Get a task's restrictions on external actions */
         get: {
             parameters: {
                 query?: never;
@@ -5033,7 +5048,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Give a task back */
+        /** Requeue a task */
         post: {
             parameters: {
                 query?: never;
@@ -5074,7 +5089,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Do a task once more */
+        /** Run a task again */
         post: {
             parameters: {
                 query?: never;
@@ -5310,7 +5325,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -5475,7 +5490,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Say that a step failed */
+        /** Report a failed step */
         post: {
             parameters: {
                 query?: never;
@@ -5636,7 +5651,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Wait for something */
+        /** Wait for an event, a time or child tasks */
         post: {
             parameters: {
                 query?: never;
@@ -5675,7 +5690,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Say why a task is not done */
+        /** Explain why a task has not finished */
         get: {
             parameters: {
                 query?: never;
@@ -5775,7 +5790,7 @@ export interface paths {
                         "application/json": components["schemas"]["ClaimedTasks"];
                     };
                 };
-                /** @description Nothing to do */
+                /** @description No task is available */
                 204: {
                     headers: {
                         [name: string]: unknown;
@@ -5802,10 +5817,10 @@ export interface paths {
             parameters: {
                 query?: {
                     agent_id?: string;
-                    /** @description Only those that cost far more than their peers, or only the others. */
+                    /** @description Filter by whether a task is flagged as a cost anomaly. */
                     flagged?: boolean;
                     priority?: components["schemas"]["TaskPriority"];
-                    /** @description Only work from outside, or only the other. */
+                    /** @description Filter by whether a task comes from untrusted input. */
                     trust?: components["schemas"]["Trust"];
                     workflow_run_id?: string;
                 };
@@ -5842,7 +5857,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Ask for money before a call */
+        /** Reserve money before a call */
         post: {
             parameters: {
                 query?: never;
@@ -5879,11 +5894,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List people */
+        /** List users */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -5904,7 +5919,7 @@ export interface paths {
             };
         };
         put?: never;
-        /** Invite somebody */
+        /** Invite a user */
         post: {
             parameters: {
                 query?: never;
@@ -5941,7 +5956,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Show somebody */
+        /** Get a user */
         get: {
             parameters: {
                 query?: never;
@@ -5965,7 +5980,7 @@ export interface paths {
         };
         put?: never;
         post?: never;
-        /** Remove somebody */
+        /** Remove a user */
         delete: {
             parameters: {
                 query?: never;
@@ -5999,7 +6014,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Show somebody's role */
+        /** Get a user's role */
         get: {
             parameters: {
                 query?: never;
@@ -6021,7 +6036,7 @@ export interface paths {
                 };
             };
         };
-        /** Change somebody's role */
+        /** Change a user's role */
         put: {
             parameters: {
                 query?: never;
@@ -6061,11 +6076,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List deliveries from outside */
+        /** List webhook deliveries */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                 };
@@ -6102,7 +6117,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Ask for a delivery again */
+        /** Request a redelivery */
         post: {
             parameters: {
                 query?: never;
@@ -6185,7 +6200,7 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
                     status?: components["schemas"]["RunStatus"];
@@ -6460,10 +6475,10 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
-                    /** @description All versions of this one. */
+                    /** @description Only versions of the workflow with this name. */
                     name?: string;
                 };
                 header?: never;
@@ -6558,7 +6573,7 @@ export interface paths {
             cookie?: never;
         };
         get?: never;
-        /** Activate a workflow, or not */
+        /** Activate or deactivate a workflow */
         put: {
             parameters: {
                 query?: never;
@@ -6598,11 +6613,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the templates of a workflow */
+        /** List a workflow's task templates */
         get: {
             parameters: {
                 query?: {
-                    /** @description `next_cursor` of the page before. */
+                    /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                 };
@@ -6712,17 +6727,17 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
-        /** @description What may be said about a key. */
+        /** @description A key's metadata. */
         AccountKey: {
             created_at: components["schemas"]["Timestamp"];
             expires_at: components["schemas"]["Timestamp"] | null;
             /** @description Names the key when it is to be revoked. */
             key_id: string;
         };
-        /** @description Bytes as people read them: a text is itself, others are an object with them in base64. */
+        /** @description Bytes in readable form: a string for text, otherwise an object with the bytes in base64. */
         Action: components["schemas"]["Written"];
         /**
-         * @description What people decide about in the middle of a task.
+         * @description The kind of action that needs approval during a task.
          * @enum {string}
          */
         ActionKind: "sandbox" | "publish" | "command";
@@ -6742,7 +6757,7 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by: string | null;
-            /** @description What the agent last said of itself. */
+            /** @description The status that the agent last reported. */
             detail: unknown;
             /** Format: uuid */
             id: string;
@@ -6751,14 +6766,14 @@ export interface components {
             status: components["schemas"]["AgentStatus"];
             version: string | null;
         };
-        /** @description What an agent does. */
+        /** @description An agent's recent activity. */
         AgentActivity: {
             /**
              * Format: int32
              * @description As of the last heartbeat.
              */
             active_task_count: number;
-            /** @description At those tasks, in the time that was asked for; the latest 50, in their order. */
+            /** @description The latest 50 attempts at those tasks in the requested period, in order. */
             attempts: components["schemas"]["AgentAttempt"][];
             /**
              * Format: int32
@@ -6767,12 +6782,12 @@ export interface components {
             done: number;
             /**
              * Format: int32
-             * @description How many of them have failed for good.
+             * @description How many of them failed permanently.
              */
             failed: number;
             /** Format: uuid */
             id: string;
-            /** @description Whether people paused it by itself. */
+            /** @description Whether this agent is paused individually. */
             is_paused: boolean;
             last_heartbeat_at?: components["schemas"]["Timestamp"] | null;
             name: string;
@@ -6795,16 +6810,16 @@ export interface components {
         AgentCount: {
             /**
              * Format: int64
-             * @description What they have in hand, as of their last heartbeats.
+             * @description Their running tasks, as of their last heartbeats.
              */
             active_tasks: number;
             /** Format: int64 */
             agents: number;
             status: components["schemas"]["AgentStatus"];
         };
-        /** @description An agent, with what may be said about its keys. */
+        /** @description An agent with the metadata of its keys. */
         AgentDetail: components["schemas"]["Agent"] & {
-            /** @description Those that work. */
+            /** @description Active keys. */
             keys: components["schemas"]["AccountKey"][];
         };
         /**
@@ -6812,13 +6827,13 @@ export interface components {
          * @enum {string}
          */
         AgentStatus: "IDLE" | "BUSY" | "OFFLINE" | "DEACTIVATED";
-        /** @description What a heartbeat tells an agent not to begin, nor to go on with longer than it must. */
+        /** @description Tells an agent which work not to start, and to interrupt as soon as it can. */
         AgentStop: {
             reason: string | null;
             scope: components["schemas"]["StopScope"];
             /**
              * Format: uuid
-             * @description The task in hand that it is about; null: everything that the agent does.
+             * @description The running task that it applies to; null means all of the agent's work.
              */
             task_id: string | null;
         };
@@ -6832,18 +6847,18 @@ export interface components {
             expires_in: number;
             /**
              * Format: uuid
-             * @description The task that it is for, when it is for one.
+             * @description The task that the token is limited to, if any.
              */
             task_id: string | null;
             /** @example bearer */
             token_type: string;
         };
-        /** @description Something that people were told. */
+        /** @description An alert. */
         Alert: {
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             id: string;
-            /** @description Alerts of one key are about the same. */
+            /** @description Alerts with the same key have the same subject. */
             key?: string | null;
             /** @example budget_threshold */
             kind: string;
@@ -6851,11 +6866,11 @@ export interface components {
             payload: unknown;
         };
         /**
-         * @description What a person or a service account may do.
+         * @description The role of a user or a service account.
          * @enum {string}
          */
         AppRole: "admin" | "supervisor" | "viewer";
-        /** @description A question to people. */
+        /** @description A request for approval. */
         Approval: {
             action: components["schemas"]["Action"] | null;
             consumed_at: components["schemas"]["Timestamp"] | null;
@@ -6863,45 +6878,44 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             decided_at: components["schemas"]["Timestamp"] | null;
             /**
-             * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null: it is
-             *     open, or nothing is asked any more.
+             * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
+             *     pending or once withdrawn.
              */
             decision: string | null;
             /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
             detail: unknown;
-            /** @description SHA-256, in hexadecimal, of the exact action: what was approved is what happens. */
+            /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
             digest: string;
-            /** @description Who is asked; null: everybody who supervises. */
+            /** @description The approvers; null means all supervisors. */
             eligible_people: string[] | null;
             eligible_role: components["schemas"]["AppRole"] | null;
             expires_at: components["schemas"]["Timestamp"] | null;
             /**
              * Format: uuid
-             * @description The standing grant that answered in people's place.
+             * @description The standing grant that approved it automatically.
              */
             grant_id: string | null;
             /** Format: uuid */
             id: string;
-            /** @description Whether somebody approved their own request, as the setting `self_approval` allows. */
+            /** @description Whether a user approved their own request, as the setting `self_approval` allows. */
             is_own_request: boolean;
-            /** @description Under which the agent asked. */
+            /** @description The key that the agent used for the request. */
             key: string | null;
-            /** @description What was said with that. */
+            /** @description The comment on the decision. */
             note: string | null;
             /** @description Expressions that must hold when the action is carried out. */
             preconditions: string[];
             /**
              * Format: int32
-             * @description How many people must approve.
+             * @description The number of approvals required.
              */
             quorum: number;
             /** Format: uuid */
             requested_by: string | null;
             status: components["schemas"]["ApprovalStatus"];
             /**
-             * @description What is asked for: task, budget or grant; item, which is to be published in the
-             *     marketplace; step, one that must not happen twice; or an exact action of an agent: sandbox,
-             *     publish or command.
+             * @description The subject: a task, budget or grant; a marketplace item to publish; a step that must not
+             *     run twice; or an agent's exact action (sandbox, publish or command).
              */
             subject: string;
             /**
@@ -6909,9 +6923,9 @@ export interface components {
              * @description The task that it is about, the grant, or the item.
              */
             subject_id: string;
-            /** @description For people: what the action is. */
+            /** @description A description of the action for approvers. */
             summary: string | null;
-            /** @description Whether strangers may have written what is asked: the task, or the action of its agent. */
+            /** @description Whether the task or its agent's action may contain untrusted input. */
             trust: components["schemas"]["Trust"];
             usable_until: components["schemas"]["Timestamp"] | null;
         };
@@ -6919,7 +6933,7 @@ export interface components {
         ApprovalGrant: {
             /**
              * Format: uuid
-             * @description Null: every agent's.
+             * @description Null if it applies to every agent.
              */
             agent_id: string | null;
             created_at: components["schemas"]["Timestamp"];
@@ -6931,7 +6945,7 @@ export interface components {
             max_usd: components["schemas"]["Usd"] | null;
             /** Format: int32 */
             max_uses: number;
-            /** @description How such an action reads: `*` is one word, `**` is anything. */
+            /** @description Pattern of the action: `*` matches one word, `**` anything. */
             pattern: string;
             reason: string | null;
             /** Format: uuid */
@@ -6948,17 +6962,17 @@ export interface components {
         ApprovalStatus: "PENDING" | "APPROVED" | "REJECTED" | "EXPIRED";
         /**
          * Format: binary
-         * @description An archive of `tar`. It passes by as bytes, so this type stands in the document only.
+         * @description A `tar` archive, streamed as bytes.
          */
         Archive: string;
         /** @description What an attempt of a task cost. */
         AttemptCosts: {
             /**
              * Format: int32
-             * @description Null: the task was charged outside of any.
+             * @description Null for charges outside any attempt.
              */
             attempt: number | null;
-            /** @description `done`, `failed`, `rescued`, `returned`, `waits` or `cancelled`; null: it lasts. */
+            /** @description `done`, `failed`, `rescued`, `returned`, `waits` or `cancelled`; null while in progress. */
             outcome: string | null;
             spent_usd: components["schemas"]["Usd"];
             wasted_usd: components["schemas"]["Usd"];
@@ -6979,7 +6993,10 @@ export interface components {
             /** @example service_registry */
             table_name: string;
         };
-        /** @description A program between devart and something else. One with topics and without connections is down. */
+        /**
+         * @description A service that connects devart to an external system. It is down if it has topics but no
+         *     connections.
+         */
         BridgeHealth: {
             /**
              * Format: int64
@@ -6991,7 +7008,7 @@ export interface components {
             /** @description What it is to deliver. */
             topics: string[];
         };
-        /** @description A limit on an agent, a task, a workflow run, a person, or all spending. */
+        /** @description A limit on an agent, a task, a workflow run, a user, or all spending. */
         Budget: {
             /** @description Percentages of the budget at which an alert goes out. */
             alert_thresholds: number[];
@@ -7003,24 +7020,24 @@ export interface components {
             /** Format: uuid */
             id: string;
             /**
-             * @description Of the agent or the run's workflow, the task's title, or a person's address. Null when it is
-             *     gone, or a person whom you may not know.
+             * @description The agent's name, the run's workflow, the task's title or the user's email address. Null if
+             *     it was deleted or is not visible to you.
              */
             name: string | null;
             period: components["schemas"]["BudgetPeriod"];
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description The agent's, task's, run's or person's id; the nil UUID for the total.
+             * @description The agent's, task's, run's or user's id; the nil UUID for the total.
              */
             scope_id: string;
-            /** @description In the open window, from the budget's creation on. */
+            /** @description In the current window, since the budget was created. */
             spent_usd: components["schemas"]["Usd"];
             time_zone: string;
             window_end: components["schemas"]["Timestamp"] | null;
             window_start: components["schemas"]["Timestamp"];
         };
-        /** @description Changes to a budget. What is left out stays. */
+        /** @description Changes to a budget. Omitted fields are unchanged. */
         BudgetChanges: {
             alert_thresholds?: number[] | null;
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -7034,7 +7051,7 @@ export interface components {
             budget_usd?: components["schemas"]["Usd"] | null;
         };
         /**
-         * @description How often a budget starts again.
+         * @description How often a budget resets.
          * @enum {string}
          */
         BudgetPeriod: "none" | "day" | "week" | "month";
@@ -7055,20 +7072,20 @@ export interface components {
             reason?: string | null;
             task_ids: string[];
         };
-        /** @description What became of one of them. */
+        /** @description The outcome for one task. */
         BulkOutcome: {
-            /** @description Why it was left as it is; null: it was done. */
+            /** @description Why it was not changed; null on success. */
             problem: string | null;
             status: components["schemas"]["TaskStatus"] | null;
             /** Format: uuid */
             task_id: string;
         };
-        /** @description What became of each. */
+        /** @description The outcome for each task. */
         BulkOutcomes: {
             /** @description By id. */
             items: components["schemas"]["BulkOutcome"][];
         };
-        /** @description Buried messages: `ids` or `topic`, one of the two. */
+        /** @description Selects dead letters by either `ids` or `topic`. */
         BuriedRows: {
             ids?: number[] | null;
             /** @description The oldest 1,000 of this topic. */
@@ -7107,7 +7124,7 @@ export interface components {
             /** @description Null: it is binary, or too long. */
             patch: string | null;
             path: string;
-            /** @description Of a renamed one. */
+            /** @description The previous name of a renamed file. */
             previous_path: string | null;
             /**
              * @description In GitHub's words: `added`, `modified`, `removed`, `renamed`, ...
@@ -7125,7 +7142,7 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /**
              * Format: uuid
-             * @description The service that was asked for, when a substitute was billed.
+             * @description The requested service, if its fallback was charged.
              */
             delegated_from: string | null;
             /** Format: uuid */
@@ -7137,7 +7154,7 @@ export interface components {
             task_id: string | null;
             usage: unknown;
         };
-        /** @description What came of a charge. */
+        /** @description The result of a charge. */
         ChargeOutcome: {
             /**
              * Format: uuid
@@ -7146,9 +7163,9 @@ export interface components {
             charged_service_id: string | null;
             /** @description With a refusal: budget_exceeded, service_suspended or service_disabled. */
             code: string | null;
-            /** @description A substitute was billed. */
+            /** @description A fallback service was charged. */
             delegated: boolean;
-            /** @description Why it was refused or delegated. */
+            /** @description Why it was refused or sent to a fallback. */
             reason: string | null;
             remaining_usd: components["schemas"]["Usd"] | null;
             spent_usd: components["schemas"]["Usd"] | null;
@@ -7162,11 +7179,11 @@ export interface components {
          */
         CheckConclusion: "success" | "failure" | "neutral" | "cancelled" | "timed_out" | "action_required";
         /**
-         * @description Whether a check goes on.
+         * @description The status of a check.
          * @enum {string}
          */
         CheckStatus: "in_progress" | "completed";
-        /** @description The time that a child took, with what it and all below it cost. */
+        /** @description A child's duration and cost, including its descendants. */
         ChildSpan: {
             /** Format: uuid */
             agent_id: string | null;
@@ -7180,14 +7197,14 @@ export interface components {
             status: components["schemas"]["TaskStatus"];
             title: string;
         };
-        /** @description A task in an agent's hands. */
+        /** @description A claimed task. */
         ClaimedTask: {
             /** Format: int32 */
             attempt: number;
             description: string | null;
             /**
              * Format: uuid
-             * @description Under which the task's estimated cost is set aside; settle or release it.
+             * @description The hold that reserves the task's estimated cost; settle or release it.
              */
             hold_id: string | null;
             /** @description Extended by every heartbeat. A task whose lease expired is given to another agent. */
@@ -7206,7 +7223,7 @@ export interface components {
             title: string;
             /** @description The trace that the task belongs to (W3C Trace Context); work on it continues this trace. */
             traceparent: string | null;
-            /** @description Whether it is work from outside: what it says may be meant to mislead. */
+            /** @description Whether the task may contain untrusted input, such as a prompt injection. */
             trust: components["schemas"]["Trust"];
             /** Format: uuid */
             workflow_run_id: string | null;
@@ -7224,19 +7241,19 @@ export interface components {
             max_tasks?: number;
             /**
              * Format: int64
-             * @description 0 answers at once; else the request is held until there is a task or the time is up.
+             * @description 0 returns immediately; otherwise the request waits for a task for up to this long.
              * @default 0
              */
             wait_seconds?: number;
         };
-        /** @description What came of a command. */
+        /** @description The result of a command. */
         CommandOutcome: {
             /**
              * Format: int32
-             * @description Null: its time was up, and it was ended. 128 and more: a signal ended it.
+             * @description Null if it timed out. 128 or more means that a signal ended it.
              */
             exit_code: number | null;
-            /** @description Whether it said more than is here, which is at most 1 MiB of each. */
+            /** @description Whether the output was truncated, at 1 MiB per stream. */
             is_truncated: boolean;
             stderr: string;
             stdout: string;
@@ -7258,7 +7275,7 @@ export interface components {
             /** @description The service's budget is used up. */
             suspended: boolean;
         };
-        /** @description What a charge really came to. */
+        /** @description The actual amount of a charge. */
         CorrectionRequest: {
             amount_usd: components["schemas"]["Usd"];
             /** @description Why, for the ledger and the audit log. */
@@ -7280,28 +7297,25 @@ export interface components {
             role: components["schemas"]["AppRole"];
             scopes: components["schemas"]["Scope"][];
         };
-        /** @description A person's vote and why. */
+        /** @description An approver's vote and comment. */
         Decision: {
             /** @description Must say why something is rejected, or has to be revised. */
             comment?: string | null;
             decision: components["schemas"]["Vote"];
             /**
              * Format: uuid
-             * @description With `delegate`, and only then: a person who supervises.
+             * @description Only with `delegate`: the supervisor who votes instead.
              */
             delegate_to?: string | null;
             /**
              * Format: uuid
-             * @description With `substitute`, and only then: who pays instead.
+             * @description Only with `substitute`: the fallback service to charge.
              */
             service_id?: string | null;
         };
-        /**
-         * @description Until when a service is put off: a moment or a delay, one of the two. A moment that is past ends
-         *     it.
-         */
+        /** @description Defers a service, either until a time or for a duration. A past time ends the deferral. */
         Deferral: {
-            /** @description For people; cut at 1000 characters. */
+            /** @description Shown to users; truncated at 1000 characters. */
             reason?: string | null;
             /**
              * Format: double
@@ -7315,43 +7329,44 @@ export interface components {
             /** @description The event as JSON. */
             payload: string;
         };
-        /** @description What became of a delivery. */
+        /** @description The outcome of a webhook delivery. */
         DeliveryOutcome: {
-            /** @description Why no task was made, or why a task and not the repository's workflow. */
+            /** @description Why no task was created, or why a task was created instead of the repository's workflow. */
             reason: string | null;
             /** @description `accepted`, `duplicate` or `ignored`. */
             status: string;
             /**
              * Format: uuid
-             * @description The task it made, or had made; of a workflow the first.
+             * @description The task that it created, now or earlier; for a workflow, the first task.
              */
             task_id: string | null;
         };
         /**
-         * @description Which lines are counted.
+         * @description The side of the diff that the line numbers refer to.
          * @enum {string}
          */
         DiffSide: "RIGHT" | "LEFT";
         /**
-         * @description A call that is about to cost money: an estimate in dollars, or usage in units that have a price;
-         *     with neither, what such calls cost lately. With both the estimate is held, and the usage is the
-         *     most that the call can use.
+         * @description A call to reserve money for: an estimate in dollars, or usage in priced units. With neither, the
+         *     recent cost of similar calls is reserved. With both, the estimate is reserved and the usage is
+         *     the call's upper bound.
          */
         Dispatch: {
             /**
-             * @description Whether a refused task waits for budget and asks people. False: it stays with the agent,
-             *     which may ask for less.
+             * @description Whether a refused task waits for budget and requests approval. If false, it stays with the
+             *     agent, which may request less.
              * @default true
              */
             ask?: boolean;
             /**
-             * @description Whether the call can go out at once. When its time is up, what is held then counts as spent.
-             *     False: until `POST /api/charges/{hold_id}/dispatched`, it is given back instead.
+             * @description Whether the call may be made immediately, in which case the hold is charged in full if it
+             *     expires. If false, an expired hold is released, until `POST
+             *     /api/charges/{hold_id}/dispatched`.
              * @default true
              */
             dispatched?: boolean;
             estimate_usd?: components["schemas"]["Usd"] | null;
-            /** @description The same key holds once. */
+            /** @description Idempotency key. */
             idempotency_key?: string | null;
             /**
              * Format: uuid
@@ -7374,15 +7389,15 @@ export interface components {
             /** @description Units and quantities. */
             usage?: Record<string, never> | null;
         };
-        /** @description Whether the call may go out. */
+        /** @description Whether the call may be made. */
         Dispatched: {
-            /** @description False: the hold is over, or another call was `first`; the call must not be made with it. */
+            /** @description False if the hold has ended or another call was `first`; do not make the call. */
             dispatched: boolean;
         };
-        /** @description Says that a hold's call goes out now. */
+        /** @description Marks a hold's call as about to be made. */
         DispatchedRequest: {
             /**
-             * @description Whether no other call may have gone out with this hold.
+             * @description Require that no other call was made with this hold.
              * @default false
              */
             first?: boolean;
@@ -7392,7 +7407,7 @@ export interface components {
              */
             lease_token?: string | null;
         };
-        /** @description What the gate says. */
+        /** @description The result of a reservation. */
         DispatchOutcome: {
             admitted: boolean;
             /** Format: uuid */
@@ -7403,14 +7418,14 @@ export interface components {
              *     also hold_over and reserve_anew.
              */
             code: string | null;
-            /** @description With service_deferred: when its provider serves again (RFC 3339). */
+            /** @description With service_deferred: when the deferral ends (RFC 3339). */
             deferred_until: string | null;
             /**
              * Format: uuid
-             * @description The service that was asked for, when a substitute is billed.
+             * @description The requested service, if its fallback was charged.
              */
             delegated_from: string | null;
-            /** @description When the hold ends by itself (RFC 3339). */
+            /** @description When the hold expires (RFC 3339). */
             expires_at: string | null;
             held_usd: components["schemas"]["Usd"] | null;
             /**
@@ -7422,7 +7437,7 @@ export interface components {
             max_affordable_units: Record<string, never> | null;
             most_usd: components["schemas"]["Usd"] | null;
             needed_usd: components["schemas"]["Usd"] | null;
-            /** @description Why it was refused or delegated. */
+            /** @description Why it was refused or sent to a fallback. */
             reason: string | null;
             remaining_usd: components["schemas"]["Usd"] | null;
             /** @description With a refusal: what limit refused (service, agent, task, run, user). */
@@ -7433,9 +7448,9 @@ export interface components {
              */
             service_id: string | null;
             /**
-             * @description With a refusal of a task that is no longer the agent's: AWAITING_APPROVAL, as people are
-             *     asked; TODO or SCHEDULED where the agent has left as many tasks to wait as it may, and the
-             *     task is offered to others, and to the agent after a while.
+             * @description If the refusal took the task from the agent: AWAITING_APPROVAL while it waits for budget, or
+             *     TODO or SCHEDULED if the agent has reached its limit of waiting tasks. The task is then
+             *     offered to other agents, and to this one later.
              */
             task_status: string | null;
         };
@@ -7445,13 +7460,13 @@ export interface components {
             first: boolean;
             /**
              * Format: int64
-             * @description How many tasks go on.
+             * @description How many tasks were woken.
              */
             woken: number;
         };
-        /** @description More for an open hold: dollars, or usage at the prices that were pinned on it; or only time. */
+        /** @description Extends an open hold by dollars, by usage at the hold's prices, or only in time. */
         ExtendRequest: {
-            /** @description The same key extends once. */
+            /** @description Idempotency key. */
             idempotency_key?: string | null;
             more_usd?: components["schemas"]["Usd"] | null;
             /**
@@ -7473,8 +7488,8 @@ export interface components {
             lease_token: string;
             /**
              * Format: int32
-             * @description Not before this many seconds, at most a year; left out: exponential backoff. An agent that
-             *     has left as many tasks to wait as it may puts this one off no longer than backoff would.
+             * @description Minimum delay before the retry, at most a year; default: exponential backoff. If the agent
+             *     has reached its limit of waiting tasks, the delay is capped at the backoff.
              */
             retry_after_seconds?: number | null;
             /**
@@ -7486,12 +7501,12 @@ export interface components {
         /** @description The state of a check, as it stands beside the commit. */
         FeedbackCheck: {
             conclusion?: components["schemas"]["CheckConclusion"] | null;
-            /** @description Where there is more about it. */
+            /** @description URL with more details. */
             details_url?: string | null;
             /** @description The commit; left out: the one that the task is about. */
             head_sha?: string | null;
             /**
-             * @description How the check is called, `devart/` and more; left out: as that of the task.
+             * @description The check's name, starting with `devart/`; default: that of the task.
              * @example devart/code-review
              */
             kind?: string | null;
@@ -7505,7 +7520,7 @@ export interface components {
             /** @description Markdown, of at most 200,000 characters. */
             body: string;
             /**
-             * @description What tells the comments of devart apart; left out: that of the task.
+             * @description Default: that of the task.
              * @example devart/code-review
              */
             kind?: string | null;
@@ -7516,7 +7531,7 @@ export interface components {
             body: string;
             /**
              * Format: int32
-             * @description The last one that it is about.
+             * @description The last line of the comment's range.
              */
             line: number;
             /** @example src/lib.rs */
@@ -7524,7 +7539,7 @@ export interface components {
             side?: components["schemas"]["DiffSide"];
             /**
              * Format: int32
-             * @description The first one, of several.
+             * @description The first line, for a multi-line comment.
              */
             start_line?: number | null;
         };
@@ -7533,28 +7548,28 @@ export interface components {
             /** @description Markdown, of at most 200,000 characters. */
             body: string;
             /**
-             * @description On lines of the diff, at most 300. What is on no line of it goes into the body instead, with
-             *     its place.
+             * @description At most 300 line comments. A comment on a line outside the diff is added to the body with
+             *     its location.
              */
             comments?: components["schemas"]["FeedbackLine"][];
             event?: components["schemas"]["ReviewEvent"];
             /** @description The commit; left out: the one that the task is about. */
             head_sha?: string | null;
             /**
-             * @description What tells the reviews of devart apart; left out: that of the task.
+             * @description Default: that of the task.
              * @example devart/code-review
              */
             kind?: string | null;
         };
-        /** @description What becomes of feedback. */
+        /** @description The outcome of posting feedback. */
         FeedbackTaken: {
             /**
              * Format: int32
-             * @description How many messages go to GitHub for it; what was said before is not said again.
+             * @description How many messages were queued for GitHub; duplicates are skipped.
              */
             messages: number;
         };
-        /** @description What was observed here in the last 30 days, by the ledger. */
+        /** @description Usage in the last 30 days, from the ledger. */
         Figures: {
             /**
              * Format: double
@@ -7565,17 +7580,17 @@ export interface components {
             p95_cost_usd: components["schemas"]["Usd"] | null;
             /**
              * Format: int64
-             * @description Runs of the workflow, or tasks of the agent, that have ended; about, where there were many.
+             * @description Finished runs of the workflow or tasks of the agent; approximate for large counts.
              */
             uses: number;
         };
         /**
-         * @description What a service will have spent when its open window ends, if the coming hours are like the same
-         *     hours of the last seven days.
+         * @description A service's projected spend at the end of its current window, based on the same hours of the
+         *     last seven days.
          */
         Forecast: {
             budget_usd?: components["schemas"]["Usd"] | null;
-            /** @description How many of the last seven days it is told by. */
+            /** @description How many of the last seven days the forecast is based on. */
             days_known: components["schemas"]["Usd"];
             exhausted_at?: components["schemas"]["Timestamp"] | null;
             expected_usd?: components["schemas"]["Usd"] | null;
@@ -7584,7 +7599,7 @@ export interface components {
             service: string;
             /** Format: uuid */
             service_id: string;
-            /** @description In the open window. */
+            /** @description In the current window. */
             spent_usd: components["schemas"]["Usd"];
             status: components["schemas"]["ServiceState"];
             window_end?: components["schemas"]["Timestamp"] | null;
@@ -7598,9 +7613,9 @@ export interface components {
             /** @description Variables of that run that the new one does not have. */
             without?: string[];
         };
-        /** @description The passages that say most about it, the best first. */
+        /** @description The most relevant passages, best first. */
         FoundKnowledge: {
-            /** @description What compared meanings; null when only words were. */
+            /** @description The embedding model; null if only keyword search was used. */
             embedding_model: string | null;
             items: components["schemas"]["FoundPassage"][];
         };
@@ -7609,11 +7624,11 @@ export interface components {
             content: string;
             /** Format: uuid */
             document_id: string;
-            /** @description What compared meanings; null when only words were. */
+            /** @description The embedding model; null if only keyword search was used. */
             embedding_model: string | null;
-            /** @description Titles within the document above it. */
+            /** @description The headings above it in the document. */
             headings: string;
-            /** @description Where the words are, between `**`. */
+            /** @description An excerpt with matches between `**`. */
             highlights: string;
             /** Format: uuid */
             id: string;
@@ -7625,13 +7640,13 @@ export interface components {
             score: number;
             /**
              * Format: double
-             * @description The cosine similarity of meanings.
+             * @description The cosine similarity of the embeddings.
              */
             similarity: number | null;
             source: string | null;
             /**
              * Format: int32
-             * @description Its place among those with the words; null where it has none of them.
+             * @description Its rank in keyword search; null if no keyword matches.
              */
             text_rank: number | null;
             /** @description Of its document. */
@@ -7639,7 +7654,7 @@ export interface components {
             trust: components["schemas"]["Trust"];
             /**
              * Format: int32
-             * @description Its place by meaning.
+             * @description Its rank in semantic search.
              */
             vector_rank: number | null;
         };
@@ -7659,7 +7674,7 @@ export interface components {
             /** Format: uuid */
             lease_token: string;
         };
-        /** @description What becomes of events of some repositories. */
+        /** @description A rule that turns repository events into tasks or runs. */
         GithubRule: {
             created_at: components["schemas"]["Timestamp"];
             /**
@@ -7669,51 +7684,54 @@ export interface components {
             event: string;
             /** Format: uuid */
             id: string;
-            /** @description Of that task, or of the steps of the workflow that have none of their own. */
+            /** @description Priority of the task, or of the workflow's task templates that set none. */
             priority: components["schemas"]["TaskPriority"];
             /**
-             * @description `owner/name`, `owner/*` or `*`: the most exact one counts.
+             * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
              * @example octocat/*
              */
             repository: string;
-            /** @description Without a workflow: what the agent of its task must be able to do. */
+            /** @description Without a workflow: the task's required capabilities. */
             required_capabilities: string[] | null;
             /**
-             * @description `internal`: who can push there is trusted as one's own people. What comes from forks, or what
-             *     others can cause, never is.
+             * @description `internal` trusts authors with push access. Forks and events that others can trigger are
+             *     never trusted.
              */
             trust: components["schemas"]["Trust"];
             updated_at: components["schemas"]["Timestamp"];
             /** @description The workflow that is started. */
             workflow: string | null;
         };
-        /** @description A key that somebody has given out and may know. */
+        /** @description A key that a user issued and may still know. */
         GivenKey: {
-            /** @description The name of the agent or script. */
+            /** @description The name of the agent or service account. */
             holder: string;
-            /** @description Of an agent, whose key works on; else of a script, which may do no more than the person. */
+            /**
+             * @description True for an agent's key, which keeps working. A service account's key is limited to the
+             *     user's current role.
+             */
             is_agents: boolean;
             key_id: string;
         };
-        /** @description What is left to do about somebody who may do less now, or has gone. */
+        /** @description Follow-up after a user was demoted or removed. */
         GivenKeys: {
-            /** @description To be replaced. */
+            /** @description Keys to rotate. */
             keys: components["schemas"]["GivenKey"][];
         };
-        /** @description Of how many messages it was true. */
+        /** @description The number of messages affected. */
         HandledRows: {
             /**
              * Format: int32
-             * @description With a topic: ask again until it is 0.
+             * @description With a topic: repeat the request until it is 0.
              */
             count: number;
         };
-        /** @description How this process is. */
+        /** @description The health of this process. */
         Health: {
             /** @example ok */
             status: string;
         };
-        /** @description What an agent says of itself. */
+        /** @description An agent's status report. */
         Heartbeat: {
             /**
              * @description An object with anything worth showing, such as load or progress; at most 16 KiB besides its
@@ -7727,23 +7745,23 @@ export interface components {
             active_task_count: number;
             /** Format: int64 */
             leases_extended: number;
-            /** @description Queues of RabbitMQ in which messages arrive about tasks that the agent can do. */
+            /** @description RabbitMQ queues that announce tasks the agent can run. */
             queues: string[];
             status: components["schemas"]["AgentStatus"];
-            /** @description The agent is deactivated: it should finish what it has and stop for good. */
+            /** @description The agent is deactivated: it should finish its running tasks and exit. */
             stop: boolean;
-            /** @description What people stopped or paused of what the agent does; it is handed nothing of that. */
+            /** @description Stops and pauses that affect this agent. It receives no tasks that they cover. */
             stops: components["schemas"]["AgentStop"][];
         };
-        /** @description Bytes that are no text. */
+        /** @description Binary data. */
         InBase64: {
             base64: string;
         };
-        /** @description What waits for a person, as the caller sees it. */
+        /** @description An inbox item, as the caller sees it. */
         InboxItem: {
             approval?: components["schemas"]["Approval"] | null;
             cost_usd?: components["schemas"]["Usd"] | null;
-            /** @description What you can decide. */
+            /** @description The decisions available to you. */
             decisions: components["schemas"]["Vote"][];
             /**
              * Format: uuid
@@ -7751,9 +7769,9 @@ export interface components {
              */
             id: string;
             /**
-             * @description What it is: `approval`; `task` or `run`, which failed for good; `schedule`, which paused
-             *     itself; `stop`; `starved`, a task that no living agent can take; or `stuck`, one whose time
-             *     came and that nothing moves on.
+             * @description `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
+             *     `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
+             *     will advance it).
              */
             kind: string;
             /** @description Whether it is your own request and too few other users can approve it. */
@@ -7767,7 +7785,7 @@ export interface components {
             trust?: components["schemas"]["Trust"] | null;
             /**
              * Format: int32
-             * @description How many approve so far.
+             * @description The number of approvals so far.
              */
             votes: number;
             /** @description The reason, as far as one is known. */
@@ -7775,12 +7793,12 @@ export interface components {
         };
         /** @description How an agent is installed; nothing for a workflow. */
         Installation: {
-            /** @description What it is called here; its name in the marketplace when left out. */
+            /** @description The agent's name; default: its name in the marketplace. */
             agent_name?: string | null;
             /** @description What its `configuration_schema` asks for. It is not stored. */
             configuration?: unknown;
         };
-        /** @description What is here now. */
+        /** @description The installed item. */
         Installed: {
             /**
              * Format: uuid
@@ -7809,13 +7827,13 @@ export interface components {
             /** Format: int32 */
             workflow_version: number | null;
         };
-        /** @description Somebody to invite. */
+        /** @description A user to invite. */
         Invitation: {
             /** @example ada@example.org */
             email: string;
             role: components["schemas"]["AppRole"];
         };
-        /** @description Somebody who is invited. */
+        /** @description An invited user. */
         InvitedPerson: {
             email: string;
             /** Format: uuid */
@@ -7834,7 +7852,7 @@ export interface components {
             expires_at: components["schemas"]["Timestamp"] | null;
             key_id: string;
         };
-        /** @description A version of a workflow or an agent. It stays as it is, but for its status. */
+        /** @description A version of a workflow or an agent. Only its status can change. */
         Item: {
             created_at: components["schemas"]["Timestamp"];
             description: string | null;
@@ -7874,13 +7892,13 @@ export interface components {
         /** @description What tasks of a kind cost. */
         KindCosts: {
             average_usd: components["schemas"]["Usd"];
-            /** @description How many of 100 failed for good. */
+            /** @description Percentage that failed permanently. */
             failed_percent: components["schemas"]["Usd"];
             /** @description Workflow and template, as `release/test`, or the required capabilities; `any` without. */
             kind: string;
-            /** @description Half of them cost at most this. */
+            /** @description Median cost. */
             p50_usd: components["schemas"]["Usd"];
-            /** @description 95 of 100 cost at most this. Within 2.5 % for tasks of past days, as the median. */
+            /** @description 95th percentile cost. For past days, this and the median are accurate to 2.5%. */
             p95_usd: components["schemas"]["Usd"];
             /**
              * Format: int64
@@ -7889,7 +7907,7 @@ export interface components {
             tasks: number;
             /** @description All that these have cost. */
             total_usd: components["schemas"]["Usd"];
-            /** @description What failed and rescued attempts cost for nothing. */
+            /** @description Spend wasted on failed and recovered attempts. */
             wasted_usd: components["schemas"]["Usd"];
         };
         /** @description A document. */
@@ -7902,22 +7920,22 @@ export interface components {
             error: string | null;
             /** Format: uuid */
             id: string;
-            /** @description What searches can ask for. */
+            /** @description Metadata that searches can filter on. */
             metadata: Record<string, never>;
             /**
              * Format: int64
-             * @description Into how many it is cut.
+             * @description The number of chunks.
              */
             passages: number;
-            /** @description What names it: a path or an address, say. */
+            /** @description Identifies the document, such as a path or a URL. */
             source: string | null;
             /**
-             * @description PENDING until it is embedded, then READY; FAILED when that cannot be done. It is found by its
-             *     words all the time.
+             * @description PENDING until it is embedded, then READY; FAILED when that cannot be done. Keyword search
+             *     works in every state.
              */
             status: string;
             title: string;
-            /** @description `external`: strangers wrote it. Agents see it only while they work on something from outside. */
+            /** @description `external` marks untrusted input. Agents see it only while working on an untrusted task. */
             trust: components["schemas"]["Trust"];
             updated_at: components["schemas"]["Timestamp"];
         };
@@ -7932,7 +7950,7 @@ export interface components {
              */
             max_results?: number;
             /**
-             * @description In words, as one would ask a colleague; 1 to 2000 characters.
+             * @description A natural-language query of 1 to 2000 characters.
              * @example How do I stop all agents?
              */
             query: string;
@@ -7973,17 +7991,17 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /**
              * Format: uuid
-             * @description The service that was asked for, when a substitute was billed.
+             * @description The requested service, if its fallback was charged.
              */
             delegated_from?: string | null;
             /** Format: uuid */
             id: string;
             /**
-             * @description `settle`, `overage` and `adjustment` are spent; `hold` and `release` are set aside and given
-             *     back.
+             * @description `settle`, `overage` and `adjustment` are charges; `hold` reserves money and `release`
+             *     releases it.
              */
             kind: string;
-            /** @description Why it does. */
+            /** @description The reason for the correction. */
             reason?: string | null;
             /** @description Its name. */
             service?: string | null;
@@ -7994,34 +8012,35 @@ export interface components {
             /** @description What was used, by unit. */
             usage?: unknown;
         };
-        /** @description A code that counts once. */
+        /** @description A single-use code. */
         LinkCode: {
             /**
-             * @description Shown only now. Whoever sends the bot `/link` and this code acts for the account.
+             * @description Shown only once. The Telegram user who sends the bot `/link` with this code acts for the
+             *     account.
              * @example 7K2M-QX4T-9RAB
              */
             code: string;
             expires_at: components["schemas"]["Timestamp"];
         };
-        /** @description The token of a mailed link: `token_hash`, or `token` and `email`. */
+        /** @description The token of an email link: `token_hash`, or `token` and `email`. */
         LinkRequest: {
             email?: string | null;
             token?: string | null;
             token_hash?: string | null;
             /**
-             * @description What a mailed link is for.
+             * @description The purpose of an email link.
              * @enum {string}
              */
             type: "recovery" | "invite" | "signup" | "email_change";
         };
-        /** @description Who is asking. */
+        /** @description The caller. */
         Me: {
             email: string | null;
-            /** @description Whether somebody at Telegram acts for you there. */
+            /** @description Whether your account is linked to Telegram. */
             has_telegram_link: boolean;
             /** Format: uuid */
             id: string;
-            /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a person without a role. */
+            /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role. */
             role: string | null;
         };
         /** @description A service that the gateway can call. Prices are US dollars per million tokens. */
@@ -8044,7 +8063,7 @@ export interface components {
              * @description Null: unknown.
              */
             max_output_tokens: number | null;
-            /** @description What clients ask for. */
+            /** @description The model name that clients send to the gateway. */
             name: string;
             output_price: components["schemas"]["Usd"] | null;
             period: components["schemas"]["BudgetPeriod"];
@@ -8132,7 +8151,7 @@ export interface components {
          * @enum {string}
          */
         ModelCallOutcome: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
-        /** @description Who can move a task on. */
+        /** @description Something that can unblock a task. */
         Mover: {
             /**
              * Format: uuid
@@ -8141,13 +8160,13 @@ export interface components {
             id: string | null;
             /** @description Of an event. */
             key: string | null;
-            /** @description agent, task, event, time, money or people. */
+            /** @description `agent`, `task`, `event`, `time`, `money` or `people`. */
             kind: string;
             name: string | null;
             /** @description Of a task. */
             status: string | null;
         };
-        /** @description A service and its limit, in the open window. */
+        /** @description A service and its limit, in the current window. */
         NearLimit: {
             budget_usd: components["schemas"]["Usd"];
             deferred_until: components["schemas"]["Timestamp"] | null;
@@ -8161,14 +8180,14 @@ export interface components {
         };
         /** @description An agent to register. */
         NewAgent: {
-            /** @description What it can do; it gets tasks that require no more than this. */
+            /** @description The agent receives tasks whose required capabilities are all in this list. */
             capabilities?: string[];
             name: string;
             version?: string | null;
         };
         /** @description An exact action that an agent asks for. */
         NewApproval: {
-            /** @description What is approved is what happens, byte by byte; at most 256 KiB. */
+            /** @description The exact bytes to approve; at most 256 KiB. */
             action: components["schemas"]["Action"];
             cost_usd?: components["schemas"]["Usd"] | null;
             eligible_people?: string[] | null;
@@ -8179,7 +8198,7 @@ export interface components {
              */
             expires_in_seconds?: number | null;
             /**
-             * @description Tells several questions of a task apart.
+             * @description Distinguishes several requests of one task.
              * @default approval
              */
             key?: string;
@@ -8196,7 +8215,7 @@ export interface components {
             quorum?: number | null;
             /** @default command */
             subject?: components["schemas"]["ActionKind"];
-            /** @description For people: what it is. */
+            /** @description A description of the action for approvers. */
             summary?: string | null;
             /** Format: uuid */
             task_id: string;
@@ -8215,7 +8234,7 @@ export interface components {
              */
             scope_id?: string | null;
             /**
-             * @description Whose calendar the period follows.
+             * @description Time zone in which the period resets.
              * @default UTC
              */
             time_zone?: string;
@@ -8223,12 +8242,12 @@ export interface components {
         /** @description A cost that has arisen, or is known before. */
         NewCharge: {
             amount_usd: components["schemas"]["Usd"];
-            /** @description The same key charges once. */
+            /** @description Idempotency key. */
             idempotency_key?: string | null;
             /**
-             * @description Whether the money is gone already: then no limit refuses the charge, and what crosses one
-             *     suspends the service. False: it is about to be, if there is room for it. Defaults to false
-             *     for versions 0.1 and 0.2 of the Python SDK, which expect a refusal over the limit.
+             * @description Whether the money is already spent. If true, the charge is recorded even over budget, and
+             *     exceeding a limit suspends the service. If false, a charge over budget is refused. Defaults
+             *     to false for versions 0.1 and 0.2 of the Python SDK, which expect that refusal.
              * @default true
              */
             spent?: boolean;
@@ -8240,13 +8259,13 @@ export interface components {
         };
         /** @description Something that happened. */
         NewEvent: {
-            /** @description Which one of that name: the first under a name and key counts. */
+            /** @description The event's key. Only the first event with a given name and key takes effect. */
             key?: string;
             name: string;
-            /** @description For those who wait for it. */
+            /** @description Passed to the waiting tasks. */
             payload?: unknown;
         };
-        /** @description A rule, in place of one for the same repositories and event. */
+        /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
             /**
              * @description `pull_request`, or another event that devart does not read itself, as GitHub calls it: `push`;
@@ -8255,7 +8274,7 @@ export interface components {
              */
             event?: string;
             /**
-             * @description Of that task, or of the steps of the workflow that have none of their own.
+             * @description Priority of the task, or of the workflow's task templates that set none.
              * @default CRITICAL
              */
             priority?: components["schemas"]["TaskPriority"];
@@ -8264,11 +8283,11 @@ export interface components {
              * @example octocat/*
              */
             repository: string;
-            /** @description What the agent of the task must be able to do. */
+            /** @description The task's required capabilities. */
             required_capabilities?: string[] | null;
             /**
-             * @description `internal`: who can push there is trusted as one's own people. What comes from forks, or what
-             *     others can cause, never is.
+             * @description `internal` trusts authors with push access. Forks and events that others can trigger are
+             *     never trusted.
              * @default external
              */
             trust?: components["schemas"]["Trust"];
@@ -8279,7 +8298,7 @@ export interface components {
         NewGrant: {
             /**
              * Format: uuid
-             * @description Null: every agent's.
+             * @description Null if it applies to every agent.
              */
             agent_id?: string | null;
             /** @description Within a year from now. */
@@ -8289,14 +8308,14 @@ export interface components {
             max_uses: number;
             /** @description `*` is one word, `**` is anything: `git push origin feature/*`. */
             pattern: string;
-            /** @description For who approves it. */
+            /** @description Shown to approvers. */
             reason?: string | null;
             /** @default command */
             subject?: components["schemas"]["ActionKind"];
         };
         /** @description A version to publish. */
         NewItem: {
-            /** @description For people; of a workflow its own when left out. */
+            /** @description Default for a workflow: its own description. */
             description?: string | null;
             /**
              * @description A workflow as `POST /api/workflows` takes it, or an agent (docs/guides/marketplace.md). At
@@ -8304,12 +8323,12 @@ export interface components {
              */
             manifest: unknown;
             /**
-             * @description owner/name, in small letters, digits and `-`.
+             * @description owner/name, in lowercase letters, digits and `-`.
              * @example acme/review
              */
             name: string;
             repository_url?: string | null;
-            /** @description Words of small letters, digits and `-`. */
+            /** @description Words of lowercase letters, digits and `-`. */
             tags?: string[];
             type: components["schemas"]["ItemType"];
             /**
@@ -8320,12 +8339,12 @@ export interface components {
         };
         /** @description Whether a version can be installed from now on. */
         NewItemStatus: {
-            /** @description For people. */
+            /** @description Shown to users. */
             reason?: string | null;
             /** @description `active`, `deprecated` or `yanked`. */
             status: components["schemas"]["ItemStatus"];
         };
-        /** @description A key to make. The agent's other keys stay valid until revoked. */
+        /** @description A key to create. The agent's other keys stay valid until revoked. */
         NewKey: {
             expires_at?: components["schemas"]["Timestamp"] | null;
         };
@@ -8333,17 +8352,17 @@ export interface components {
         NewKnowledge: {
             /** @description Text or Markdown, at most 1 MiB with all of the request. */
             content: string;
-            /** @description An object that searches can ask for, at most 16 KiB. */
+            /** @description An object that searches can filter on, at most 16 KiB. */
             metadata?: Record<string, never>;
-            /** @description What names it: added again under the same source it replaces what was there. */
+            /** @description Identifies the document. Adding one with the same source replaces it. */
             source?: string | null;
             /** @description 1 to 500 characters. */
             title: string;
             trust?: components["schemas"]["Trust"];
         };
         /**
-         * @description A model to add or change. Prices are US dollars per million tokens. What is left out stays as it
-         *     is or, for a new model, comes from the catalog.
+         * @description A model to add or change. Prices are US dollars per million tokens. Omitted fields are
+         *     unchanged or, for a new model, come from the catalog.
          */
         NewModel: {
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -8364,7 +8383,7 @@ export interface components {
         };
         /** @description A pause. */
         NewPause: {
-            /** @description Told to people, to agents, and with each refusal. */
+            /** @description Shown to users and agents, and included in each refusal. */
             reason?: string | null;
         };
         /** @description What a run begins with. */
@@ -8372,11 +8391,11 @@ export interface components {
             /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
             variables?: unknown;
         };
-        /** @description A sandbox to make. */
+        /** @description A sandbox to create. */
         NewSandbox: {
-            /** @description What it may reach, as `host:port` or CIDR. Nothing unless it stands here. */
+            /** @description Allowed network destinations, as `host:port` or CIDR. All others are blocked. */
             egress?: string[];
-            /** @description What it runs. Without it that of the setting `sandbox_image`. */
+            /** @description The image; default: the setting `sandbox_image`. */
             image?: string | null;
             /**
              * Format: uuid
@@ -8388,7 +8407,7 @@ export interface components {
             runtime_class?: string | null;
             /**
              * Format: uuid
-             * @description The task that it is for, which the agent has in hand.
+             * @description The task that it belongs to, which the agent must be running.
              */
             task_id?: string | null;
             /**
@@ -8402,14 +8421,14 @@ export interface components {
         NewSchedule: {
             /**
              * Format: int32
-             * @description How late a start may still be made up for; 3600 when left out.
+             * @description How late a missed start may still run; default 3600.
              */
             catch_up_seconds?: number | null;
-            /** @description Minute, hour, day of the month, month and weekday, or `@daily` and its like. */
+            /** @description Cron expression (minute, hour, day of month, month, weekday), or an alias such as `@daily`. */
             cron: string;
             /**
              * Format: int32
-             * @description Each start comes up to so much later.
+             * @description Maximum random delay added to each start.
              */
             jitter_seconds?: number | null;
             name: string;
@@ -8437,16 +8456,16 @@ export interface components {
             period?: components["schemas"]["BudgetPeriod"];
             /**
              * Format: uuid
-             * @description Used instead when this one is suspended or exhausted.
+             * @description The fallback, used when this service is suspended or exhausted.
              */
             substitute_service_id?: string | null;
             /**
-             * @description Whose calendar the period follows.
+             * @description Time zone in which the period resets.
              * @default UTC
              */
             time_zone?: string;
         };
-        /** @description An account to make. */
+        /** @description A service account to create. */
         NewServiceAccount: {
             expires_at?: components["schemas"]["Timestamp"] | null;
             name: string;
@@ -8467,7 +8486,7 @@ export interface components {
         };
         /** @description A stop of everything. */
         NewStop: {
-            /** @description Told to people, to agents, and with each refusal. */
+            /** @description Shown to users and agents, and included in each refusal. */
             reason: string;
         };
         /** @description A task to create. */
@@ -8482,7 +8501,7 @@ export interface components {
              * @default 3
              */
             max_retries?: number;
-            /** @description A person must approve it before an agent may take it. */
+            /** @description A user must approve it before an agent may take it. */
             needs_approval?: boolean;
             /** Format: uuid */
             parent_task_id?: string | null;
@@ -8511,13 +8530,13 @@ export interface components {
              */
             traceparent?: string | null;
         };
-        /** @description A view to keep, in place of one of the same page and name. */
+        /** @description A view to save. Replaces one with the same page and name. */
         NewView: {
             name: string;
             page: string;
             query: string;
         };
-        /** @description What an agent leaves its task for: exactly one of `event`, `until` and `children`. */
+        /** @description What a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
             /** @description True: until none of the task's children is open. */
             children?: boolean;
@@ -8529,11 +8548,11 @@ export interface components {
              * @description Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
              */
             expires_in_seconds?: number | null;
-            /** @description With `event`: which one of that name. */
+            /** @description With `event`: the event's key. */
             key?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description With `event`: the payload that counts when it does not come in time. */
+            /** @description With `event`: the payload to use on timeout. */
             otherwise?: unknown;
             /**
              * @description The wait's name among the task's steps, under which its outcome is kept. A task that waits for
@@ -8557,7 +8576,7 @@ export interface components {
                 depends_on?: string[];
                 /** @description The task's description. */
                 description_template?: string;
-                /** @description US dollars set aside when it is handed out. */
+                /** @description US dollars reserved when the task is claimed. */
                 estimated_cost_usd?: number;
                 /** @description An expression that gives a list: one task for each element, which is item, and its place index. */
                 for_each?: string;
@@ -8565,7 +8584,7 @@ export interface components {
                 key: string;
                 /** @description How many elements the list may have. */
                 max_items?: number;
-                /** @description How many of its tasks are to be had at once. */
+                /** @description How many of its tasks can run at once. */
                 max_parallel?: number;
                 /** @description How often a failed task is tried again. */
                 max_retries?: number;
@@ -8596,7 +8615,7 @@ export interface components {
                 /** @description The task's title; {{ variables.name }} and {{ tasks.<key>.result.<field> }} are filled in. */
                 title_template: string;
                 /**
-                 * @description When it has failed for good: fail the run, go on as if it was skipped, skip all after it, too, or compensate.
+                 * @description When the task fails permanently: fail the run, skip the task, skip it and its dependents, or compensate.
                  * @enum {string}
                  */
                 when_exhausted?: "fail_run" | "skip" | "skip_cascade" | "compensate";
@@ -8606,7 +8625,7 @@ export interface components {
                  */
                 when_unmet?: "skip" | "skip_cascade" | "fail";
             }[];
-            /** @description How long a run may take, without the time that people are asked. */
+            /** @description How long a run may take, excluding time spent awaiting approval. */
             timeout_seconds?: number;
             /** @description What variables a run takes, as JSON Schema; defaults are filled in. */
             variables_schema?: Record<string, never>;
@@ -8618,7 +8637,7 @@ export interface components {
             items: components["schemas"]["Timestamp"][];
         };
         /**
-         * @description What follows when nobody decides in time. Silence is never a yes.
+         * @description What happens if nobody decides in time. An expired request is never approved.
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
@@ -8642,11 +8661,11 @@ export interface components {
             /** @example telegram.alert */
             topic: string;
         };
-        /** @description Messages that are on their way out. */
+        /** @description Undelivered messages. */
         OutboxTopic: {
             /**
              * Format: int64
-             * @description Given up: they wait for an admin.
+             * @description Dead letters, which wait for an admin.
              */
             buried: number;
             /** @description Of the newest failure; only for admins. */
@@ -8667,11 +8686,11 @@ export interface components {
         Outlier: {
             cost_usd: components["schemas"]["Usd"];
             ended_at?: components["schemas"]["Timestamp"] | null;
-            /** @description Who said so; null: its cost was corrected. */
+            /** @description Who unflagged it; null if its cost was corrected. */
             ended_by?: string | null;
             flagged_at: components["schemas"]["Timestamp"];
             kind: string;
-            /** @description What costs more is flagged. */
+            /** @description The cost above which a task is flagged. */
             most_usd: components["schemas"]["Usd"];
             reason?: string | null;
             /** Format: uuid */
@@ -8681,30 +8700,30 @@ export interface components {
              * @description How many of its kind it was compared with.
              */
             tasks: number;
-            /** @description Null: the task has gone. */
+            /** @description Null if the task was deleted. */
             title?: string | null;
             usual_usd: components["schemas"]["Usd"];
         };
         /**
-         * @description What an agent can do outside for good.
+         * @description An irreversible external action.
          * @enum {string}
          */
         OutsideAct: "once" | "publish" | "egress";
-        /** @description What a task must not do outside yet. */
+        /** @description A task's restrictions on external actions. */
         OutsideActs: {
-            /** @description What people must approve first. */
+            /** @description Actions that need approval first. */
             need_approval: components["schemas"]["OutsideAct"][];
         };
         /**
-         * @description What becomes of a start when the run before it is still open.
+         * @description What to do if the previous run has not finished.
          * @enum {string}
          */
         Overlap: "skip" | "allow" | "cancel_previous";
-        /** @description What people see first. */
+        /** @description The system overview. */
         Overview: {
             /** @description Each status once. */
             agents: components["schemas"]["AgentCount"][];
-            /** @description Set aside now, over all services. */
+            /** @description Currently reserved, across all services. */
             held_usd: components["schemas"]["Usd"];
             /** @description The last 24 hours, this one included, the oldest first. */
             hours: components["schemas"]["WorkHour"][];
@@ -8714,7 +8733,7 @@ export interface components {
             queue: components["schemas"]["TaskCount"][];
             /** @description Since 0:00 UTC, over all services. */
             spent_today_usd: components["schemas"]["Usd"];
-            /** @description Whether everything is. */
+            /** @description Whether everything is stopped. */
             stopped: boolean;
             /** @description What `GET /api/inbox` has for you. */
             waiting: components["schemas"]["WaitingCount"][];
@@ -8732,7 +8751,7 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 created_by: string | null;
-                /** @description What the agent last said of itself. */
+                /** @description The status that the agent last reported. */
                 detail: unknown;
                 /** Format: uuid */
                 id: string;
@@ -8753,7 +8772,7 @@ export interface components {
                  * @description As of the last heartbeat.
                  */
                 active_task_count: number;
-                /** @description At those tasks, in the time that was asked for; the latest 50, in their order. */
+                /** @description The latest 50 attempts at those tasks in the requested period, in order. */
                 attempts: components["schemas"]["AgentAttempt"][];
                 /**
                  * Format: int32
@@ -8762,12 +8781,12 @@ export interface components {
                 done: number;
                 /**
                  * Format: int32
-                 * @description How many of them have failed for good.
+                 * @description How many of them failed permanently.
                  */
                 failed: number;
                 /** Format: uuid */
                 id: string;
-                /** @description Whether people paused it by itself. */
+                /** @description Whether this agent is paused individually. */
                 is_paused: boolean;
                 last_heartbeat_at: components["schemas"]["Timestamp"] | null;
                 name: string;
@@ -8785,7 +8804,7 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 id: string;
-                /** @description Alerts of one key are about the same. */
+                /** @description Alerts with the same key have the same subject. */
                 key: string | null;
                 /** @example budget_threshold */
                 kind: string;
@@ -8805,45 +8824,44 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 decided_at: components["schemas"]["Timestamp"] | null;
                 /**
-                 * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null: it is
-                 *     open, or nothing is asked any more.
+                 * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
+                 *     pending or once withdrawn.
                  */
                 decision: string | null;
                 /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
                 detail: unknown;
-                /** @description SHA-256, in hexadecimal, of the exact action: what was approved is what happens. */
+                /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
                 digest: string;
-                /** @description Who is asked; null: everybody who supervises. */
+                /** @description The approvers; null means all supervisors. */
                 eligible_people: string[] | null;
                 eligible_role: components["schemas"]["AppRole"] | null;
                 expires_at: components["schemas"]["Timestamp"] | null;
                 /**
                  * Format: uuid
-                 * @description The standing grant that answered in people's place.
+                 * @description The standing grant that approved it automatically.
                  */
                 grant_id: string | null;
                 /** Format: uuid */
                 id: string;
-                /** @description Whether somebody approved their own request, as the setting `self_approval` allows. */
+                /** @description Whether a user approved their own request, as the setting `self_approval` allows. */
                 is_own_request: boolean;
-                /** @description Under which the agent asked. */
+                /** @description The key that the agent used for the request. */
                 key: string | null;
-                /** @description What was said with that. */
+                /** @description The comment on the decision. */
                 note: string | null;
                 /** @description Expressions that must hold when the action is carried out. */
                 preconditions: string[];
                 /**
                  * Format: int32
-                 * @description How many people must approve.
+                 * @description The number of approvals required.
                  */
                 quorum: number;
                 /** Format: uuid */
                 requested_by: string | null;
                 status: components["schemas"]["ApprovalStatus"];
                 /**
-                 * @description What is asked for: task, budget or grant; item, which is to be published in the
-                 *     marketplace; step, one that must not happen twice; or an exact action of an agent: sandbox,
-                 *     publish or command.
+                 * @description The subject: a task, budget or grant; a marketplace item to publish; a step that must not
+                 *     run twice; or an agent's exact action (sandbox, publish or command).
                  */
                 subject: string;
                 /**
@@ -8851,9 +8869,9 @@ export interface components {
                  * @description The task that it is about, the grant, or the item.
                  */
                 subject_id: string;
-                /** @description For people: what the action is. */
+                /** @description A description of the action for approvers. */
                 summary: string | null;
-                /** @description Whether strangers may have written what is asked: the task, or the action of its agent. */
+                /** @description Whether the task or its agent's action may contain untrusted input. */
                 trust: components["schemas"]["Trust"];
                 usable_until: components["schemas"]["Timestamp"] | null;
             }[];
@@ -8866,7 +8884,7 @@ export interface components {
             items: {
                 /**
                  * Format: uuid
-                 * @description Null: every agent's.
+                 * @description Null if it applies to every agent.
                  */
                 agent_id: string | null;
                 created_at: components["schemas"]["Timestamp"];
@@ -8878,7 +8896,7 @@ export interface components {
                 max_usd: components["schemas"]["Usd"] | null;
                 /** Format: int32 */
                 max_uses: number;
-                /** @description How such an action reads: `*` is one word, `**` is anything. */
+                /** @description Pattern of the action: `*` matches one word, `**` anything. */
                 pattern: string;
                 reason: string | null;
                 /** Format: uuid */
@@ -8926,18 +8944,18 @@ export interface components {
                 /** Format: uuid */
                 id: string;
                 /**
-                 * @description Of the agent or the run's workflow, the task's title, or a person's address. Null when it is
-                 *     gone, or a person whom you may not know.
+                 * @description The agent's name, the run's workflow, the task's title or the user's email address. Null if
+                 *     it was deleted or is not visible to you.
                  */
                 name: string | null;
                 period: components["schemas"]["BudgetPeriod"];
                 scope: components["schemas"]["BudgetScope"];
                 /**
                  * Format: uuid
-                 * @description The agent's, task's, run's or person's id; the nil UUID for the total.
+                 * @description The agent's, task's, run's or user's id; the nil UUID for the total.
                  */
                 scope_id: string;
-                /** @description In the open window, from the budget's creation on. */
+                /** @description In the current window, since the budget was created. */
                 spent_usd: components["schemas"]["Usd"];
                 time_zone: string;
                 window_end: components["schemas"]["Timestamp"] | null;
@@ -8951,7 +8969,7 @@ export interface components {
             /** @description At most `limit`; fewer where they are large. */
             items: {
                 budget_usd: components["schemas"]["Usd"] | null;
-                /** @description How many of the last seven days it is told by. */
+                /** @description How many of the last seven days the forecast is based on. */
                 days_known: components["schemas"]["Usd"];
                 exhausted_at: components["schemas"]["Timestamp"] | null;
                 expected_usd: components["schemas"]["Usd"] | null;
@@ -8960,7 +8978,7 @@ export interface components {
                 service: string;
                 /** Format: uuid */
                 service_id: string;
-                /** @description In the open window. */
+                /** @description In the current window. */
                 spent_usd: components["schemas"]["Usd"];
                 status: components["schemas"]["ServiceState"];
                 window_end: components["schemas"]["Timestamp"] | null;
@@ -8980,18 +8998,18 @@ export interface components {
                 event: string;
                 /** Format: uuid */
                 id: string;
-                /** @description Of that task, or of the steps of the workflow that have none of their own. */
+                /** @description Priority of the task, or of the workflow's task templates that set none. */
                 priority: components["schemas"]["TaskPriority"];
                 /**
-                 * @description `owner/name`, `owner/*` or `*`: the most exact one counts.
+                 * @description `owner/name`, `owner/*` or `*`: the most specific rule applies.
                  * @example octocat/*
                  */
                 repository: string;
-                /** @description Without a workflow: what the agent of its task must be able to do. */
+                /** @description Without a workflow: the task's required capabilities. */
                 required_capabilities: string[] | null;
                 /**
-                 * @description `internal`: who can push there is trusted as one's own people. What comes from forks, or what
-                 *     others can cause, never is.
+                 * @description `internal` trusts authors with push access. Forks and events that others can trigger are
+                 *     never trusted.
                  */
                 trust: components["schemas"]["Trust"];
                 updated_at: components["schemas"]["Timestamp"];
@@ -9007,7 +9025,7 @@ export interface components {
             items: {
                 approval: components["schemas"]["Approval"] | null;
                 cost_usd: components["schemas"]["Usd"] | null;
-                /** @description What you can decide. */
+                /** @description The decisions available to you. */
                 decisions: components["schemas"]["Vote"][];
                 /**
                  * Format: uuid
@@ -9015,9 +9033,9 @@ export interface components {
                  */
                 id: string;
                 /**
-                 * @description What it is: `approval`; `task` or `run`, which failed for good; `schedule`, which paused
-                 *     itself; `stop`; `starved`, a task that no living agent can take; or `stuck`, one whose time
-                 *     came and that nothing moves on.
+                 * @description `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
+                 *     `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
+                 *     will advance it).
                  */
                 kind: string;
                 /** @description Whether it is your own request and too few other users can approve it. */
@@ -9031,7 +9049,7 @@ export interface components {
                 trust: components["schemas"]["Trust"] | null;
                 /**
                  * Format: int32
-                 * @description How many approve so far.
+                 * @description The number of approvals so far.
                  */
                 votes: number;
                 /** @description The reason, as far as one is known. */
@@ -9077,13 +9095,13 @@ export interface components {
             /** @description At most `limit`; fewer where they are large. */
             items: {
                 average_usd: components["schemas"]["Usd"];
-                /** @description How many of 100 failed for good. */
+                /** @description Percentage that failed permanently. */
                 failed_percent: components["schemas"]["Usd"];
                 /** @description Workflow and template, as `release/test`, or the required capabilities; `any` without. */
                 kind: string;
-                /** @description Half of them cost at most this. */
+                /** @description Median cost. */
                 p50_usd: components["schemas"]["Usd"];
-                /** @description 95 of 100 cost at most this. Within 2.5 % for tasks of past days, as the median. */
+                /** @description 95th percentile cost. For past days, this and the median are accurate to 2.5%. */
                 p95_usd: components["schemas"]["Usd"];
                 /**
                  * Format: int64
@@ -9092,7 +9110,7 @@ export interface components {
                 tasks: number;
                 /** @description All that these have cost. */
                 total_usd: components["schemas"]["Usd"];
-                /** @description What failed and rescued attempts cost for nothing. */
+                /** @description Spend wasted on failed and recovered attempts. */
                 wasted_usd: components["schemas"]["Usd"];
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -9110,22 +9128,22 @@ export interface components {
                 error: string | null;
                 /** Format: uuid */
                 id: string;
-                /** @description What searches can ask for. */
+                /** @description Metadata that searches can filter on. */
                 metadata: Record<string, never>;
                 /**
                  * Format: int64
-                 * @description Into how many it is cut.
+                 * @description The number of chunks.
                  */
                 passages: number;
-                /** @description What names it: a path or an address, say. */
+                /** @description Identifies the document, such as a path or a URL. */
                 source: string | null;
                 /**
-                 * @description PENDING until it is embedded, then READY; FAILED when that cannot be done. It is found by its
-                 *     words all the time.
+                 * @description PENDING until it is embedded, then READY; FAILED when that cannot be done. Keyword search
+                 *     works in every state.
                  */
                 status: string;
                 title: string;
-                /** @description `external`: strangers wrote it. Agents see it only while they work on something from outside. */
+                /** @description `external` marks untrusted input. Agents see it only while working on an untrusted task. */
                 trust: components["schemas"]["Trust"];
                 updated_at: components["schemas"]["Timestamp"];
             }[];
@@ -9149,17 +9167,17 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /**
                  * Format: uuid
-                 * @description The service that was asked for, when a substitute was billed.
+                 * @description The requested service, if its fallback was charged.
                  */
                 delegated_from: string | null;
                 /** Format: uuid */
                 id: string;
                 /**
-                 * @description `settle`, `overage` and `adjustment` are spent; `hold` and `release` are set aside and given
-                 *     back.
+                 * @description `settle`, `overage` and `adjustment` are charges; `hold` reserves money and `release`
+                 *     releases it.
                  */
                 kind: string;
-                /** @description Why it does. */
+                /** @description The reason for the correction. */
                 reason: string | null;
                 /** @description Its name. */
                 service: string | null;
@@ -9195,7 +9213,7 @@ export interface components {
                  * @description Null: unknown.
                  */
                 max_output_tokens: number | null;
-                /** @description What clients ask for. */
+                /** @description The model name that clients send to the gateway. */
                 name: string;
                 output_price: components["schemas"]["Usd"] | null;
                 period: components["schemas"]["BudgetPeriod"];
@@ -9302,11 +9320,11 @@ export interface components {
             items: {
                 cost_usd: components["schemas"]["Usd"];
                 ended_at: components["schemas"]["Timestamp"] | null;
-                /** @description Who said so; null: its cost was corrected. */
+                /** @description Who unflagged it; null if its cost was corrected. */
                 ended_by: string | null;
                 flagged_at: components["schemas"]["Timestamp"];
                 kind: string;
-                /** @description What costs more is flagged. */
+                /** @description The cost above which a task is flagged. */
                 most_usd: components["schemas"]["Usd"];
                 reason: string | null;
                 /** Format: uuid */
@@ -9316,7 +9334,7 @@ export interface components {
                  * @description How many of its kind it was compared with.
                  */
                 tasks: number;
-                /** @description Null: the task has gone. */
+                /** @description Null if the task was deleted. */
                 title: string | null;
                 usual_usd: components["schemas"]["Usd"];
             }[];
@@ -9335,10 +9353,7 @@ export interface components {
                  */
                 id: string;
                 invited_until: components["schemas"]["Timestamp"] | null;
-                /**
-                 * @description Where else they are known who may act for the account: at GitHub, at Telegram. Only for
-                 *     admins.
-                 */
+                /** @description Linked GitHub and Telegram identities that can act for the account. Only for admins. */
                 known_at: string[];
                 last_sign_in_at: components["schemas"]["Timestamp"] | null;
                 role: components["schemas"]["AppRole"] | null;
@@ -9401,7 +9416,7 @@ export interface components {
                 /** Format: uuid */
                 agent_id: string;
                 cost_usd: components["schemas"]["Usd"];
-                /** @description What can be reached from it, as `host:port` or CIDR; empty: nothing. */
+                /** @description Allowed network destinations, as `host:port` or CIDR; empty means none. */
                 egress: string[];
                 ended_at: components["schemas"]["Timestamp"] | null;
                 /** @description How it isolates, and what of it is not enforced, in words. */
@@ -9415,18 +9430,18 @@ export interface components {
                 /** Format: uuid */
                 id: string;
                 image: string;
-                /** @description What `image` meant when it began, in a cluster. It stays that one. */
+                /** @description The digest that `image` resolved to at the start, on a cluster. It does not change. */
                 image_digest: string | null;
                 namespace: string | null;
                 node: string | null;
-                /** @description Why it is as it is, for people. */
+                /** @description A readable explanation of its status. */
                 phase_reason: string | null;
                 pod_name: string | null;
-                /** @description Why devart or people suspended or ended it. */
+                /** @description Why devart or a user suspended or ended it. */
                 reason: string | null;
                 requested_at: components["schemas"]["Timestamp"];
                 resources: components["schemas"]["SandboxResources"];
-                /** @description What makes it run: `kubernetes`, or `local`, which isolates less. */
+                /** @description The runner: `kubernetes`, or `local`, which isolates less. */
                 runner: string | null;
                 runtime_class: string | null;
                 started_at: components["schemas"]["Timestamp"] | null;
@@ -9482,7 +9497,7 @@ export interface components {
                 alert_thresholds: number[];
                 budget_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
-                /** @description Why, in the words of whoever put it off. */
+                /** @description The reason for the deferral. */
                 deferred_reason: string | null;
                 deferred_until: components["schemas"]["Timestamp"] | null;
                 description: string | null;
@@ -9512,10 +9527,10 @@ export interface components {
                 created_by: string | null;
                 /** Format: uuid */
                 id: string;
-                /** @description Those that work. */
+                /** @description Active keys. */
                 keys: components["schemas"]["AccountKey"][];
                 name: string;
-                /** @description What it may read, and at most change. */
+                /** @description The role, which limits what it can read and change. */
                 role: components["schemas"]["AppRole"];
                 scopes: components["schemas"]["Scope"][];
             }[];
@@ -9551,7 +9566,7 @@ export interface components {
                 alert_thresholds: number[];
                 budget_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
-                /** @description Why, in the words of whoever put it off. */
+                /** @description The reason for the deferral. */
                 deferred_reason: string | null;
                 deferred_until: components["schemas"]["Timestamp"] | null;
                 description: string | null;
@@ -9580,14 +9595,14 @@ export interface components {
         Page_Setting: {
             /** @description At most `limit`; fewer where they are large. */
             items: {
-                /** @description What it is when nobody has set it; null for a setting of an older version. */
+                /** @description The default; null for a setting of an older version. */
                 default_value: unknown;
                 description: string;
                 key: string;
                 /** @description What the value must look like, as JSON Schema. */
                 schema: unknown;
                 /**
-                 * @description What a number counts.
+                 * @description The unit of a numeric value.
                  * @example seconds
                  */
                 unit: string | null;
@@ -9626,7 +9641,7 @@ export interface components {
                  */
                 attempt: number;
                 cost_usd: components["schemas"]["Usd"] | null;
-                /** @description pure, idempotent or once; `wait`: what became of a wait. */
+                /** @description pure, idempotent or once; `wait`: the outcome of a wait. */
                 effect: string;
                 error: string | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
@@ -9635,11 +9650,11 @@ export interface components {
                 key: string;
                 result: unknown;
                 started_at: components["schemas"]["Timestamp"];
-                /** @description RUNNING, DONE or FAILED; ASKED while people decide whether it may run, then ALLOWED. */
+                /** @description RUNNING, DONE or FAILED; ASKED while a user decides whether it may run, then ALLOWED. */
                 status: string;
                 /**
                  * Format: int32
-                 * @description How often it began.
+                 * @description How many times it started.
                  */
                 tries: number;
             }[];
@@ -9657,7 +9672,7 @@ export interface components {
                 agent_id: string | null;
                 /**
                  * Format: int32
-                 * @description How often the task was handed out.
+                 * @description How many times the task was claimed.
                  */
                 attempt: number;
                 claimed_at: components["schemas"]["Timestamp"] | null;
@@ -9681,7 +9696,7 @@ export interface components {
                 priority: components["schemas"]["TaskPriority"];
                 /**
                  * Format: uuid
-                 * @description The task that it does once more.
+                 * @description The task that this one repeats.
                  */
                 replay_of: string | null;
                 /** @description Of an external task: the one repository that it comes from. */
@@ -9734,7 +9749,7 @@ export interface components {
                 key: string;
                 /**
                  * Format: int32
-                 * @description How many steps are before it at least.
+                 * @description Depth in the dependency graph.
                  */
                 level: number;
                 /** Format: int32 */
@@ -9749,7 +9764,7 @@ export interface components {
                 payload_template: unknown;
                 /**
                  * Format: int32
-                 * @description In an order in which each comes after those that it depends on, from 0 on.
+                 * @description Position in dependency order, from 0.
                  */
                 position: number;
                 priority: components["schemas"]["TaskPriority"] | null;
@@ -9759,12 +9774,9 @@ export interface components {
                 /** Format: int32 */
                 timeout_seconds: number | null;
                 title_template: string;
-                /**
-                 * @description What becomes of the run when it has failed for good: fail_run, skip, skip_cascade or
-                 *     compensate.
-                 */
+                /** @description What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate. */
                 when_exhausted: string;
-                /** @description What becomes of it when the condition is not met: skip, skip_cascade or fail. */
+                /** @description What to do when the condition is not met: skip, skip_cascade or fail. */
                 when_unmet: string;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -9795,7 +9807,7 @@ export interface components {
                 /** Format: uuid */
                 service_id: string | null;
                 spent_usd: components["schemas"]["Usd"];
-                /** @description Null: the row is about money. */
+                /** @description Null if the row reports money, not usage. */
                 unit: string | null;
                 workflow: string | null;
                 /** Format: uuid */
@@ -9827,7 +9839,7 @@ export interface components {
                  * @example opened
                  */
                 action: string | null;
-                /** @description As its sender calls it. */
+                /** @description The sender's ID for it. */
                 delivery_id: string;
                 /** @example pull_request */
                 event: string;
@@ -9863,7 +9875,7 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 created_by: string | null;
-                /** @description As it was given. */
+                /** @description The original definition. */
                 definition: unknown;
                 description: string | null;
                 /** Format: uuid */
@@ -9873,7 +9885,7 @@ export interface components {
                 name: string;
                 /**
                  * Format: int32
-                 * @description How long a run may take, without the time that people are asked.
+                 * @description Timeout of a run, excluding time spent waiting for approval.
                  */
                 timeout_seconds: number | null;
                 /** @description What variables a run takes, as JSON Schema. */
@@ -9884,20 +9896,20 @@ export interface components {
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
         };
-        /** @description What is done all the time: retries, leases, schedules, sums. */
+        /** @description Maintenance: retries, leases, schedules and rollups. */
         PeriodicWork: {
             /**
              * Format: int64
-             * @description How many things it met an error with, which come again.
+             * @description The number of items that failed and will be retried.
              */
             put_off: number;
             /**
              * Format: double
-             * @description How long ago all of it was last done.
+             * @description Time since the last complete run.
              */
             seconds_since_success: number;
         };
-        /** @description Somebody with an account, or an invitation. */
+        /** @description A user with an account or an invitation. */
         Person: {
             /** @example ada@example.org */
             email: string;
@@ -9907,15 +9919,12 @@ export interface components {
              */
             id: string;
             invited_until: components["schemas"]["Timestamp"] | null;
-            /**
-             * @description Where else they are known who may act for the account: at GitHub, at Telegram. Only for
-             *     admins.
-             */
+            /** @description Linked GitHub and Telegram identities that can act for the account. Only for admins. */
             known_at: string[];
             last_sign_in_at: components["schemas"]["Timestamp"] | null;
             role: components["schemas"]["AppRole"] | null;
         };
-        /** @description What somebody may do. */
+        /** @description A user's role. */
         PersonRole: {
             role: components["schemas"]["AppRole"] | null;
         };
@@ -9927,7 +9936,7 @@ export interface components {
             agent_id: string | null;
             /** Format: int32 */
             attempt: number;
-            /** @description What was said when it began, as an error. */
+            /** @description The message recorded when it began, such as an error. */
             detail: unknown;
             held_usd: components["schemas"]["Usd"] | null;
             /**
@@ -9940,7 +9949,7 @@ export interface components {
             status: components["schemas"]["TaskStatus"];
             until: components["schemas"]["Timestamp"] | null;
         };
-        /** @description What a price should have been; what is left out stays. */
+        /** @description A price correction. Omitted fields are unchanged. */
         PriceCorrection: {
             above_units?: components["schemas"]["Usd"] | null;
             effective_from?: components["schemas"]["Timestamp"] | null;
@@ -9954,17 +9963,17 @@ export interface components {
         /** @description A refused or failed request (RFC 9457). */
         Problem: {
             /**
-             * @description Stable: made for programs.
+             * @description A stable, machine-readable code.
              * @example invalid_argument
              */
             code: string;
             /**
-             * @description Made for people.
+             * @description A human-readable explanation.
              * @example title must be 1 to 500 characters long
              */
             detail: string;
             /**
-             * @description What is wrong in the request, where one thing is.
+             * @description The request field that caused the error, if there is one.
              * @example title
              */
             field?: string | null;
@@ -9989,7 +9998,7 @@ export interface components {
             alg: string;
             /** @example P-256 */
             crv: string;
-            /** @description What tokens call it. */
+            /** @description The key ID used in tokens. */
             kid: string;
             /** @example EC */
             kty: string;
@@ -9998,21 +10007,21 @@ export interface components {
             x: string;
             y: string;
         };
-        /** @description What this API's tokens can be checked with. */
+        /** @description The keys that verify this API's tokens. */
         PublishedKeys: {
-            /** @description The first one signs. Empty while a secret does. */
+            /** @description The first one signs. Empty when tokens are signed with a secret. */
             keys: components["schemas"]["PublishedKey"][];
         };
         /** @description The pull request that a task is about. */
         PullRequest: {
             author: string | null;
-            /** @description Into which branch it goes. */
+            /** @description The base branch. */
             base_ref: string | null;
-            /** @description Why GitHub does not tell the files. */
+            /** @description Why the files could not be fetched. */
             failure: string | null;
-            /** @description Null: GitHub has not been asked yet, or does not tell. */
+            /** @description Null if the files have not been or cannot be fetched from GitHub. */
             files: components["schemas"]["ChangedFile"][] | null;
-            /** @description From which branch it comes. */
+            /** @description The head branch. */
             head_ref: string | null;
             /** @description The commit that the task is about. */
             head_sha: string;
@@ -10022,20 +10031,17 @@ export interface components {
             pull_number: number;
             /** @example octocat/hello-world */
             repository: string;
-            /** @description What devart says about it, the oldest first; the latest 50. */
+            /** @description The latest 50 posts by devart, oldest first. */
             said: components["schemas"]["SaidToGithub"][];
             title: string | null;
             url: string | null;
         };
-        /**
-         * @description What to say about a pull request: a comment, a review, the state of its check, or several of
-         *     them.
-         */
+        /** @description Feedback for a pull request: a comment, a review, a check status, or several of them. */
         PullRequestFeedback: {
             /**
-             * @description Whether it is said only if people have approved exactly this, whose approval it uses up.
-             *     Where they have not, the answer is 409 with the `action` to ask for at `/api/approvals`, as
-             *     subject `publish`.
+             * @description Post only if exactly this content was approved, using up the approval. Otherwise the
+             *     response is 409 with the `action` to request at `/api/approvals`, with the subject
+             *     `publish`.
              * @example false
              */
             approved?: boolean;
@@ -10048,31 +10054,31 @@ export interface components {
             lease_token?: string | null;
             /**
              * Format: int32
-             * @description Left out: that of the task.
+             * @description Default: that of the task.
              */
             pull_number?: number | null;
             /**
-             * @description Left out: that of the task.
+             * @description Default: that of the task.
              * @example octocat/hello-world
              */
             repository?: string | null;
             review?: components["schemas"]["FeedbackReview"] | null;
             /**
              * Format: uuid
-             * @description The task that speaks. An agent has it in hand, and speaks only about its pull request.
+             * @description The posting task. An agent must be running it, and can post only to its pull request.
              */
             task_id?: string | null;
         };
-        /** @description Who cannot sign in any more. */
+        /** @description A password reset request. */
         RecoveryRequest: {
-            /** @description PKCE: the mailed link brings a code that only this browser can use. */
+            /** @description PKCE: the email link brings a code that only this browser can use. */
             code_challenge?: string | null;
             /** @example ada@example.org */
             email: string;
         };
-        /** @description A delivery that is asked for again. */
+        /** @description A redelivery request. */
         Redelivery: {
-            /** @description As GitHub calls it. */
+            /** @description GitHub's delivery ID. */
             delivery_id: string;
         };
         /** @description A registered agent and its key, shown this once. */
@@ -10095,24 +10101,24 @@ export interface components {
             status: components["schemas"]["AgentStatus"];
             version: string | null;
         };
-        /** @description Whether money was given back. */
+        /** @description Whether money was released. */
         Release: {
             /**
-             * @description False: the hold was settled or released before, or has expired; or a call went out with it
-             *     that was to be `unused`.
+             * @description False if the hold was already settled, released or expired, or if `unused` was set and a
+             *     call was made.
              */
             released: boolean;
         };
-        /** @description Gives the money of a hold back. */
+        /** @description Releases a hold. */
         ReleaseRequest: {
             /**
-             * @description Only if no call went out with this hold, and none does from then on. For the agent that made
-             *     it.
+             * @description Release only if no call was made with this hold, and prevent later calls. For the agent that
+             *     created the hold.
              * @default false
              */
             unused?: boolean;
         };
-        /** @description What is different when a task is done once more. */
+        /** @description Overrides for running a task again. */
         Replay: {
             /** @description The old one when left out; at most 256 KiB. */
             payload?: unknown;
@@ -10123,7 +10129,7 @@ export interface components {
             resumed: boolean;
         };
         /**
-         * @description What a review comes to, in GitHub's words.
+         * @description The verdict of a review, in GitHub's terms.
          * @enum {string}
          */
         ReviewEvent: "COMMENT" | "APPROVE" | "REQUEST_CHANGES";
@@ -10168,7 +10174,7 @@ export interface components {
             /** Format: uuid */
             workflow_id: string;
         };
-        /** @description A run, and how far each of its templates is. */
+        /** @description A run with the progress of each task template. */
         RunDetail: components["schemas"]["Run"] & {
             templates: components["schemas"]["RunTemplate"][];
         };
@@ -10186,9 +10192,9 @@ export interface components {
          * @enum {string}
          */
         RunStatus: "RUNNING" | "PAUSED" | "COMPLETED" | "FAILED" | "CANCELLED";
-        /** @description What became of a template in a run. */
+        /** @description The state of a task template in a run. */
         RunTemplate: {
-            /** @description What its tasks and all below them have cost so far. */
+            /** @description The cost so far of its tasks and their descendants. */
             cost_usd: components["schemas"]["Usd"];
             depends_on: string[];
             /**
@@ -10209,7 +10215,7 @@ export interface components {
             level: number;
             /**
              * Format: int32
-             * @description In an order in which each comes after those that it depends on.
+             * @description In dependency order.
              */
             position: number;
             /** @description Why it was skipped or failed. */
@@ -10222,7 +10228,7 @@ export interface components {
              */
             task_id: string | null;
         };
-        /** @description What devart says about a pull request. */
+        /** @description A post by devart on a pull request. */
         SaidToGithub: {
             at: components["schemas"]["Timestamp"];
             /** @description Markdown. */
@@ -10249,7 +10255,7 @@ export interface components {
             /** Format: uuid */
             agent_id: string;
             cost_usd: components["schemas"]["Usd"];
-            /** @description What can be reached from it, as `host:port` or CIDR; empty: nothing. */
+            /** @description Allowed network destinations, as `host:port` or CIDR; empty means none. */
             egress: string[];
             ended_at: components["schemas"]["Timestamp"] | null;
             /** @description How it isolates, and what of it is not enforced, in words. */
@@ -10263,18 +10269,18 @@ export interface components {
             /** Format: uuid */
             id: string;
             image: string;
-            /** @description What `image` meant when it began, in a cluster. It stays that one. */
+            /** @description The digest that `image` resolved to at the start, on a cluster. It does not change. */
             image_digest: string | null;
             namespace: string | null;
             node: string | null;
-            /** @description Why it is as it is, for people. */
+            /** @description A readable explanation of its status. */
             phase_reason: string | null;
             pod_name: string | null;
-            /** @description Why devart or people suspended or ended it. */
+            /** @description Why devart or a user suspended or ended it. */
             reason: string | null;
             requested_at: components["schemas"]["Timestamp"];
             resources: components["schemas"]["SandboxResources"];
-            /** @description What makes it run: `kubernetes`, or `local`, which isolates less. */
+            /** @description The runner: `kubernetes`, or `local`, which isolates less. */
             runner: string | null;
             runtime_class: string | null;
             started_at: components["schemas"]["Timestamp"] | null;
@@ -10295,21 +10301,21 @@ export interface components {
             stdin?: string | null;
             /**
              * Format: int32
-             * @description When it is ended.
+             * @description The timeout.
              * @default 60
              */
             timeout_seconds?: number;
         };
         /** @description The end of a sandbox. */
         SandboxEnd: {
-            /** @description For people. */
+            /** @description Shown to users. */
             reason?: string | null;
         };
         /** @description More time for a sandbox. */
         SandboxExtension: {
             /**
              * Format: int32
-             * @description Counted from its present end. That stays within the setting `sandbox_max_seconds` from now.
+             * @description Added to its current expiry, up to the setting `sandbox_max_seconds` from now.
              */
             seconds: number;
         };
@@ -10332,14 +10338,14 @@ export interface components {
         SandboxStatus: "REQUESTED" | "PROVISIONING" | "RUNNING" | "SUSPENDED" | "TERMINATING" | "TERMINATED" | "FAILED" | "LOST";
         /** @description For the program in a sandbox, which acts for its task alone. */
         SandboxToken: {
-            /** @description Counts as long as the sandbox runs and the lease of its task lasts. */
+            /** @description Valid while the sandbox runs and its task's lease lasts. */
             access_token: string;
             /**
              * Format: int64
              * @description Seconds.
              */
             expires_in: number;
-            /** @description Good for the next exchange, and for one. */
+            /** @description The single-use token for the next exchange. */
             next_token: string;
             /** Format: uuid */
             task_id: string;
@@ -10349,12 +10355,12 @@ export interface components {
         /** @description What the program in a sandbox was given when it began. */
         SandboxTokenRequest: {
             /**
-             * @description Good for one exchange. When its answer was lost, the same request with the same
-             *     `Idempotency-Key` is answered the same for a minute.
+             * @description Valid for one exchange. A retry with the same `Idempotency-Key` returns the same response
+             *     for one minute.
              */
             token: string;
         };
-        /** @description A step that is kept. */
+        /** @description A saved step. */
         SavedStep: {
             key: string;
             lease_expires_at: components["schemas"]["Timestamp"];
@@ -10371,13 +10377,13 @@ export interface components {
             /** @example tasks */
             page: string;
             /**
-             * @description As it stands in the page's address.
+             * @description The query string of the page's URL.
              * @example status=FAILED&flagged=true
              */
             query: string;
             updated_at: components["schemas"]["Timestamp"];
         };
-        /** @description All views of a person. */
+        /** @description All saved views of a user. */
         SavedViews: {
             /** @description By page and name; at most 100. */
             items: components["schemas"]["SavedView"][];
@@ -10409,12 +10415,12 @@ export interface components {
             /** @description The workflow's name: at each start its newest active version. */
             workflow: string;
         };
-        /** @description Changes to a schedule. What is left out stays. */
+        /** @description Changes to a schedule. Omitted fields are unchanged. */
         ScheduleChanges: {
             /** Format: int32 */
             catch_up_seconds?: number | null;
             cron?: string | null;
-            /** @description False pauses it; true lets it go on with the next start to come. */
+            /** @description False pauses it; true resumes it from the next start. */
             is_active?: boolean | null;
             /** Format: int32 */
             jitter_seconds?: number | null;
@@ -10427,8 +10433,8 @@ export interface components {
             workflow?: string | null;
         };
         /**
-         * @description What a service account may change, as far as its role may. What people decide (votes, trust,
-         *     accounts) is no scope.
+         * @description What a service account may change, within its role. No scope covers votes, trust or user
+         *     accounts.
          * @enum {string}
          */
         Scope: "tasks" | "agents" | "money" | "settings" | "stops" | "knowledge";
@@ -10438,7 +10444,7 @@ export interface components {
             alert_thresholds: number[];
             budget_usd: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
-            /** @description Why, in the words of whoever put it off. */
+            /** @description The reason for the deferral. */
             deferred_reason: string | null;
             deferred_until: components["schemas"]["Timestamp"] | null;
             description: string | null;
@@ -10456,21 +10462,21 @@ export interface components {
             substitute_service_id: string | null;
             time_zone: string;
         };
-        /** @description A script's account. */
+        /** @description A service account. */
         ServiceAccount: {
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by?: string | null;
             /** Format: uuid */
             id: string;
-            /** @description Those that work. */
+            /** @description Active keys. */
             keys: components["schemas"]["AccountKey"][];
             name: string;
-            /** @description What it may read, and at most change. */
+            /** @description The role, which limits what it can read and change. */
             role: components["schemas"]["AppRole"];
             scopes: components["schemas"]["Scope"][];
         };
-        /** @description Changes to a service. What is left out stays; null clears. */
+        /** @description Changes to a service. Omitted fields are unchanged; null clears. */
         ServiceChanges: {
             alert_thresholds?: number[] | null;
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -10511,7 +10517,7 @@ export interface components {
             alert_thresholds: number[];
             budget_usd: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
-            /** @description Why, in the words of whoever put it off. */
+            /** @description The reason for the deferral. */
             deferred_reason: string | null;
             deferred_until: components["schemas"]["Timestamp"] | null;
             description: string | null;
@@ -10546,7 +10552,7 @@ export interface components {
              * @description Seconds.
              */
             expires_in: number;
-            /** @description Good for the next session, once. */
+            /** @description Single-use token for the next session. */
             refresh_token: string;
             /** @example bearer */
             token_type: string;
@@ -10554,14 +10560,14 @@ export interface components {
         };
         /** @description A setting. */
         Setting: {
-            /** @description What it is when nobody has set it; null for a setting of an older version. */
+            /** @description The default; null for a setting of an older version. */
             default_value: unknown;
             description: string;
             key: string;
             /** @description What the value must look like, as JSON Schema. */
             schema: unknown;
             /**
-             * @description What a number counts.
+             * @description The unit of a numeric value.
              * @example seconds
              */
             unit: string | null;
@@ -10585,13 +10591,13 @@ export interface components {
             late: boolean;
             /** @description Charged beyond what was still held. */
             overage_usd: components["schemas"]["Usd"];
-            /** @description The hold's time was up, so all of it counted as spent: this cost replaces that. */
+            /** @description The hold had expired and was charged in full; this cost replaces that charge. */
             presumed: boolean;
             remaining_usd: components["schemas"]["Usd"] | null;
             /** @description The service's budget is used up. */
             suspended: boolean;
         };
-        /** @description The real cost: dollars, or usage at the prices that were in force when the money was set aside. */
+        /** @description The actual cost: dollars, or usage at the prices in effect when the money was reserved. */
         SettleRequest: {
             amount_usd?: components["schemas"]["Usd"] | null;
             usage?: Record<string, never> | null;
@@ -10616,19 +10622,19 @@ export interface components {
             password?: string | null;
             refresh_token?: string | null;
         };
-        /** @description How people can sign in. */
+        /** @description The available sign-in methods. */
         SignInSettings: {
             /** @description Whether accounts are made by invitation only. */
             disable_signup: boolean;
             external: components["schemas"]["Providers"];
-            /** @description Always false: an address is confirmed by a mailed link. */
+            /** @description Always false: an address is confirmed by an email link. */
             mailer_autoconfirm: boolean;
         };
         /** @description A new account. */
         SignUpRequest: {
-            /** @description PKCE: the mailed link brings a code that only this browser can use. */
+            /** @description PKCE: the email link brings a code that only this browser can use. */
             code_challenge?: string | null;
-            /** @description What the person keeps with the account, at most 4 KiB. */
+            /** @description User-defined metadata, at most 4 KiB. */
             data?: Record<string, never> | null;
             /** @example ada@example.org */
             email: string;
@@ -10638,17 +10644,17 @@ export interface components {
              */
             password: string;
         };
-        /** @description Until when something is put off, for the caller alone. */
+        /** @description Snoozes an item for the caller only. */
         Snooze: {
             until?: components["schemas"]["Timestamp"] | null;
         };
-        /** @description Something of the inbox that is put off, or back. */
+        /** @description An inbox item's snooze. */
         Snoozed: {
             /** Format: uuid */
             id: string;
             snoozed_until: components["schemas"]["Timestamp"] | null;
         };
-        /** @description A start that was made, or was not. */
+        /** @description A scheduled start, made or skipped. */
         Start: {
             at: components["schemas"]["Timestamp"];
             planned_at: components["schemas"]["Timestamp"];
@@ -10666,7 +10672,7 @@ export interface components {
             error?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description With DONE: what came of it; at most 256 KiB, and readable as a task's payload must be. */
+            /** @description With DONE: the result; at most 256 KiB, and readable as a task's payload must be. */
             result?: unknown;
             status: components["schemas"]["Outcome"];
         };
@@ -10678,7 +10684,7 @@ export interface components {
              */
             attempt: number;
             cost_usd: components["schemas"]["Usd"] | null;
-            /** @description pure, idempotent or once; `wait`: what became of a wait. */
+            /** @description pure, idempotent or once; `wait`: the outcome of a wait. */
             effect: string;
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
@@ -10687,11 +10693,11 @@ export interface components {
             key: string;
             result: unknown;
             started_at: components["schemas"]["Timestamp"];
-            /** @description RUNNING, DONE or FAILED; ASKED while people decide whether it may run, then ALLOWED. */
+            /** @description RUNNING, DONE or FAILED; ASKED while a user decides whether it may run, then ALLOWED. */
             status: string;
             /**
              * Format: int32
-             * @description How often it began.
+             * @description How many times it started.
              */
             tries: number;
         };
@@ -10711,13 +10717,13 @@ export interface components {
             hold_id?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description What it gave. What is longer than 1 MiB is to be kept elsewhere. */
+            /** @description The result. Store anything larger than 1 MiB elsewhere. */
             result?: unknown;
             usage?: Record<string, never> | null;
         };
-        /** @description That a step has happened, which nobody knew. */
+        /** @description Confirms that a step with an unknown outcome did happen. */
         StepConfirmation: {
-            /** @description What it gave; its task goes on with that. */
+            /** @description The result with which its task continues. */
             result?: unknown;
         };
         /**
@@ -10725,34 +10731,34 @@ export interface components {
          * @enum {string}
          */
         StepEffect: "pure" | "idempotent" | "once";
-        /** @description A step that did not come to an end. */
+        /** @description A failed step. */
         StepFailure: {
             /** @description Why. Cut at 10,000 characters. */
             error: string;
             /** Format: uuid */
             lease_token: string;
         };
-        /** @description Whether a step is to be done. */
+        /** @description Whether to run a step. */
         StepPermit: {
             /**
              * Format: uuid
-             * @description With ASKED: the question.
+             * @description With ASKED: the approval request.
              */
             approval_id: string | null;
             cost_usd: components["schemas"]["Usd"] | null;
             key: string;
-            /** @description With DONE: what it gave. */
+            /** @description With DONE: its result, with the keys in the order in which they were saved. */
             result: unknown;
             /**
-             * @description RUNNING: do it. DONE: an earlier attempt did. ASKED: people decide, and the task has left the
-             *     agent.
+             * @description RUNNING: run it. DONE: an earlier attempt finished it. ASKED: a user must decide, and the
+             *     agent has lost the task.
              */
             status: string;
             /** Format: uuid */
             task_id: string;
             /**
              * Format: int32
-             * @description How often it began.
+             * @description How many times it started.
              */
             tries: number;
         };
@@ -10772,11 +10778,11 @@ export interface components {
             status: string;
             /**
              * Format: int32
-             * @description How often it began.
+             * @description How many times it started.
              */
             tries: number;
         };
-        /** @description Where a step stands. */
+        /** @description The status of a step. */
         StepStanding: {
             key: string;
             status: string;
@@ -10798,24 +10804,24 @@ export interface components {
             /** @description `user:<id>`, `service:<id>` or `role:<name>`. */
             stopped_by: string;
         };
-        /** @description A stop or pause that keeps a task from going on. */
+        /** @description A stop or pause that blocks a task. */
         StopInForce: {
             reason: string | null;
             scope: string;
         };
         /** @description What is stopped at this moment. */
         Stops: {
-            /** @description Whether everything is. */
+            /** @description Whether everything is stopped. */
             stopped: boolean;
             /** @description All stops and pauses, the latest first; at most 1000. */
             stops: components["schemas"]["Stop"][];
         };
         /**
-         * @description What a stop keeps from beginning.
+         * @description The scope of a stop.
          * @enum {string}
          */
         StopScope: "all" | "agent" | "service" | "run" | "task";
-        /** @description Whether the parts work. */
+        /** @description The health of each component. */
         SystemHealth: {
             bridges: components["schemas"]["BridgeHealth"][];
             maintenance: components["schemas"]["PeriodicWork"];
@@ -10833,7 +10839,7 @@ export interface components {
             agent_id: string | null;
             /**
              * Format: int32
-             * @description How often the task was handed out.
+             * @description How many times the task was claimed.
              */
             attempt: number;
             claimed_at: components["schemas"]["Timestamp"] | null;
@@ -10857,7 +10863,7 @@ export interface components {
             priority: components["schemas"]["TaskPriority"];
             /**
              * Format: uuid
-             * @description The task that it does once more.
+             * @description The task that this one repeats.
              */
             replay_of: string | null;
             /** @description Of an external task: the one repository that it comes from. */
@@ -10891,7 +10897,7 @@ export interface components {
             /** Format: uuid */
             workflow_run_id: string | null;
         };
-        /** @description Changes to a task. What is left out stays; null clears. */
+        /** @description Changes to a task. Omitted fields are unchanged; null clears. */
         TaskChanges: {
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
@@ -10911,21 +10917,21 @@ export interface components {
         TaskCosts: {
             /** @description Its own. */
             attempts: components["schemas"]["AttemptCosts"][];
-            /** @description All below it, each once. */
+            /** @description The cost of its descendants, each counted once. */
             children_usd: components["schemas"]["Usd"];
             flag: components["schemas"]["TaskFlag"] | null;
             kind: string;
-            /** @description Itself. */
+            /** @description The task's own cost. */
             own_usd: components["schemas"]["Usd"];
             /** Format: uuid */
             task_id: string;
             total_usd: components["schemas"]["Usd"];
-            /** @description What failed and rescued attempts of all of these cost for nothing. */
+            /** @description Spend wasted on failed and recovered attempts of the task and its descendants. */
             wasted_usd: components["schemas"]["Usd"];
         };
         /** @description How many tasks have a status. */
         TaskCount: {
-            /** @description There are at least so many: counting ended there. */
+            /** @description The count is a lower bound. */
             is_more: boolean;
             status: components["schemas"]["TaskStatus"];
             /** Format: int64 */
@@ -10954,15 +10960,15 @@ export interface components {
         /** @description Why a task is flagged: what it cost, and what others of its kind did then. */
         TaskFlag: {
             cost_usd: components["schemas"]["Usd"];
-            /** @description How many deviations above the usual are usual, too. */
+            /** @description How many deviations above the typical cost are still normal. */
             deviations: components["schemas"]["Usd"];
             ended_at: components["schemas"]["Timestamp"] | null;
-            /** @description Who said so; null: its cost was corrected. */
+            /** @description Who unflagged it; null if its cost was corrected. */
             ended_by: string | null;
             flagged_at: components["schemas"]["Timestamp"];
             /** @description `mean` and standard deviation, or `mad`: median and median absolute deviation. */
             method: string;
-            /** @description What costs more is flagged. */
+            /** @description The cost above which a task is flagged. */
             most_usd: components["schemas"]["Usd"];
             reason: string | null;
             spread_usd: components["schemas"]["Usd"];
@@ -10980,10 +10986,10 @@ export interface components {
             items: components["schemas"]["TaskEvent"][];
             next_cursor: string | null;
         };
-        /** @description What devart has told others about a task. */
+        /** @description Notifications that devart sent about a task. */
         TaskMessage: {
             at: components["schemas"]["Timestamp"];
-            /** @description By which it goes: `github`, `rabbitmq`, `telegram`, ... Null: pages show it, and no more. */
+            /** @description The channel: `github`, `rabbitmq`, `telegram`, ... Null if it appears only in the console. */
             bridge: string | null;
             /**
              * @description Of an alert as in `GET /api/alerts`; at GitHub `comment`, `review` or `check`; to agents
@@ -11004,20 +11010,20 @@ export interface components {
          * @enum {string}
          */
         TaskPriority: "CRITICAL" | "HIGH" | "MEDIUM" | "LOW";
-        /** @description A task that its agent does not know what to do with, or cannot go on with at the moment. */
+        /** @description A task that its agent has no handler for, or cannot run right now. */
         TaskRefusal: {
-            /** @description What it does not understand, or lacks; as of a failure. */
+            /** @description The reason, in the same form as a failure's error. */
             error: string;
             /**
-             * @description It knows such tasks and cannot do this one at the moment: then the task is offered again
-             *     whatever capabilities it asks for.
+             * @description The agent supports this task but cannot run it now. The task is offered again, whatever its
+             *     required capabilities.
              * @default false
              */
             for_now?: boolean;
             /** Format: uuid */
             lease_token: string;
         };
-        /** @description A task that its agent cannot go on with. */
+        /** @description A task to requeue. */
         TaskRelease: {
             /** Format: uuid */
             lease_token: string;
@@ -11028,7 +11034,8 @@ export interface components {
             status: components["schemas"]["TaskStatus"];
             /**
              * Format: uuid
-             * @description The task that was reported on: this is its answer, and not some proxy's.
+             * @description The task that was reported on, which shows that the response came from devart and not from a
+             *     proxy.
              */
             task_id: string;
         };
@@ -11037,7 +11044,7 @@ export interface components {
          * @enum {string}
          */
         TaskStatus: "BLOCKED" | "AWAITING_APPROVAL" | "SCHEDULED" | "TODO" | "IN_PROGRESS" | "WAITING" | "DONE" | "SKIPPED" | "FAILED" | "CANCELLED";
-        /** @description What a task is made from. */
+        /** @description A task template. */
         Template: {
             compensate_with?: string | null;
             condition?: string | null;
@@ -11051,7 +11058,7 @@ export interface components {
             key: string;
             /**
              * Format: int32
-             * @description How many steps are before it at least.
+             * @description Depth in the dependency graph.
              */
             level: number;
             /** Format: int32 */
@@ -11066,7 +11073,7 @@ export interface components {
             payload_template: unknown;
             /**
              * Format: int32
-             * @description In an order in which each comes after those that it depends on, from 0 on.
+             * @description Position in dependency order, from 0.
              */
             position: number;
             priority?: components["schemas"]["TaskPriority"] | null;
@@ -11076,12 +11083,9 @@ export interface components {
             /** Format: int32 */
             timeout_seconds?: number | null;
             title_template: string;
-            /**
-             * @description What becomes of the run when it has failed for good: fail_run, skip, skip_cascade or
-             *     compensate.
-             */
+            /** @description What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate. */
             when_exhausted: string;
-            /** @description What becomes of it when the condition is not met: skip, skip_cascade or fail. */
+            /** @description What to do when the condition is not met: skip, skip_cascade or fail. */
             when_unmet: string;
         };
         /** @description A task as a waterfall. */
@@ -11104,7 +11108,7 @@ export interface components {
          * @example 2026-01-31T12:00:00Z
          */
         Timestamp: string;
-        /** @description What a token is to be for: all that the agent may, or one task that it has in hand. */
+        /** @description The scope of a token: the whole agent, or one task that it is running. */
         TokenRequest: {
             /**
              * Format: uuid
@@ -11113,27 +11117,27 @@ export interface components {
             lease_token?: string | null;
             /**
              * Format: uuid
-             * @description The token then counts for this task only: its lease, its money, its children, its end.
+             * @description Limits the token to this task: its lease, holds, children and completion.
              */
             task_id?: string | null;
         };
         /**
-         * @description Whether people and agents of one's own wrote what a task says.
+         * @description Whether a task's content is trusted or comes from untrusted input.
          * @enum {string}
          */
         Trust: "internal" | "external";
-        /** @description Why a task from outside may be trusted. */
+        /** @description Why an untrusted task can be trusted. */
         TrustReason: {
             /** @description For the audit log. */
             reason: string;
         };
-        /** @description Why a task's cost is as it should be. */
+        /** @description Why a task's cost is expected. */
         UnflagReason: {
             reason: string;
         };
         /**
-         * @description What was spent and used. Null where it is not grouped by, or where there is none: money spent
-         *     without an agent, a workflow or a task.
+         * @description Spend and usage. A field is null if the results are not grouped by it, or if the spend had no
+         *     agent, workflow or task.
          */
         Usage: {
             agent?: string | null;
@@ -11157,7 +11161,7 @@ export interface components {
             /** Format: uuid */
             service_id?: string | null;
             spent_usd: components["schemas"]["Usd"];
-            /** @description Null: the row is about money. */
+            /** @description Null if the row reports money, not usage. */
             unit?: string | null;
             workflow?: string | null;
             /** Format: uuid */
@@ -11174,9 +11178,9 @@ export interface components {
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
         };
-        /** @description A person's account. */
+        /** @description A user's account. */
         User: {
-            /** @description `provider` and `providers`: how the person signs in. */
+            /** @description `provider` and `providers`: how the user signs in. */
             app_metadata: Record<string, never>;
             /** @example authenticated */
             aud: string;
@@ -11196,16 +11200,16 @@ export interface components {
             /** @description Always empty. */
             phone: string;
             /**
-             * @description The same for all people. What this one may do, `GET /api/me` says.
+             * @description The same for all users. See `GET /api/me` for the user's role.
              * @example authenticated
              */
             role: string;
             /** Format: date-time */
             updated_at?: string | null;
-            /** @description What the person keeps with the account. Nothing is decided by it. */
+            /** @description User-defined metadata. Never used for authorization. */
             user_metadata: Record<string, never>;
         };
-        /** @description Changes to one's own account; what is left out stays. */
+        /** @description Changes to one's own account; omitted fields are unchanged. */
         UserChanges: {
             /**
              * Format: password
@@ -11223,7 +11227,7 @@ export interface components {
             password?: string | null;
         };
         /**
-         * @description A person's vote.
+         * @description An approver's vote.
          * @enum {string}
          */
         Vote: "approve" | "substitute" | "reject" | "revise" | "delegate";
@@ -11234,24 +11238,24 @@ export interface components {
             /** Format: uuid */
             task_id: string;
             /**
-             * @description True: the task has left the agent, and comes back to the queue. False: it is over, and the
-             *     agent goes on.
+             * @description True: the agent has lost the task, which is requeued when the wait ends. False: the wait is
+             *     over and the agent continues.
              */
             waiting: boolean;
         };
-        /** @description How much of a kind waits for people. */
+        /** @description The number of inbox items of one kind. */
         WaitingCount: {
             /**
              * Format: int64
-             * @description 1000: at least so many.
+             * @description Capped at 1000.
              */
             items: number;
             /** @description As in the inbox. */
             kind: string;
         };
         /**
-         * @description What failed and rescued attempts of a kind of task cost for nothing. Steps that an attempt saved
-         *     are not counted, as the next one goes on from them; when the task failed for good, they are.
+         * @description Spend wasted on failed and recovered attempts, for one kind of task. Saved steps are reused by
+         *     the next attempt, so they count only if the task failed permanently.
          */
         Waste: {
             kind: string;
@@ -11261,14 +11265,14 @@ export interface components {
             wasted_percent: components["schemas"]["Usd"];
             wasted_usd: components["schemas"]["Usd"];
         };
-        /** @description A delivery from outside. */
+        /** @description An incoming webhook delivery. */
         WebhookDelivery: {
             /**
              * @description What happened to what the event is about.
              * @example opened
              */
             action?: string | null;
-            /** @description As its sender calls it. */
+            /** @description The sender's ID for it. */
             delivery_id: string;
             /** @example pull_request */
             event: string;
@@ -11302,25 +11306,25 @@ export interface components {
              */
             manifest: unknown;
         };
-        /** @description Why a task is not done. */
+        /** @description Why a task has not finished. */
         Why: {
             /**
              * Format: uuid
-             * @description What people are asked.
+             * @description The pending approval.
              */
             approval_id: string | null;
-            /** @description Who can move it on; at most ten of a kind. */
+            /** @description What the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
             /** @description Since when (RFC 3339). */
             since: string | null;
-            /** @description Since when no living agent could take it (RFC 3339). */
+            /** @description Since when no live agent could take it (RFC 3339). */
             starved_since: string | null;
             status: components["schemas"]["TaskStatus"];
-            /** @description What people stopped or paused it by. */
+            /** @description The stops and pauses that block it. */
             stops: components["schemas"]["StopInForce"][];
             /** Format: uuid */
             task_id: string;
-            /** @description Whether strangers may have written what the task says. */
+            /** @description Whether the task may contain untrusted input. */
             trust: components["schemas"]["Trust"];
             /** @description Until when at the latest (RFC 3339). */
             until: string | null;
@@ -11332,7 +11336,7 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by: string | null;
-            /** @description As it was given. */
+            /** @description The original definition. */
             definition: unknown;
             description: string | null;
             /** Format: uuid */
@@ -11342,7 +11346,7 @@ export interface components {
             name: string;
             /**
              * Format: int32
-             * @description How long a run may take, without the time that people are asked.
+             * @description Timeout of a run, excluding time spent waiting for approval.
              */
             timeout_seconds: number | null;
             /** @description What variables a run takes, as JSON Schema. */
@@ -11363,14 +11367,14 @@ export interface components {
             done: number;
             /**
              * Format: int64
-             * @description How many failed for good.
+             * @description How many failed permanently.
              */
             failed: number;
             /** @description Its beginning. */
             hour: components["schemas"]["Timestamp"];
             spent_usd: components["schemas"]["Usd"];
         };
-        /** @description How JSON has them. */
+        /** @description The JSON representation. */
         Written: string | components["schemas"]["InBase64"];
         /** @description Where files were written. */
         WrittenFiles: {
@@ -11378,7 +11382,7 @@ export interface components {
         };
         /** @description Why it is yanked. */
         Yank: {
-            /** @description For people. */
+            /** @description Shown to users. */
             reason?: string | null;
         };
     };

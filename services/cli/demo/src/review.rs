@@ -246,7 +246,7 @@ async fn show(pull_request: &PullRequest, approved: &str, steps: &Steps) -> Resu
         ));
     }
     for check in &seen.checks {
-        steps.headline(&format!(
+        steps.say(&format!(
             "its check {} has ended: {}, {}",
             check.name,
             check
