@@ -374,9 +374,9 @@ pub const CALLS: &[(&str, &str)] = &[
             '{\"openai\": 1}', '{}', false, 60) b,
             pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid), lateral (select a.call_id as id) c
         where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
-    ("service_role", "select devart.gateway_token(t.id, l.token), devart.complete_task(t.id, l.token)
-        from devart.tasks t, devart_private.unseal_lease_token(t.lease_token) l (token)
-        where t.title = 'calls a model'"),
+    ("service_role", "select devart.gateway_token(t.id, devart_private.unseal_lease_token(t.lease_token))
+        from devart.tasks t where t.title = 'calls a model'"),
+    ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
     ("authenticated", "select devart.remove_model(m.id) from devart.models m"),
     ("service_role", "insert into devart.budgets (scope, budget_usd) values ('total', 1000000)"),
     // the API and time

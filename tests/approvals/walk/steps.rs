@@ -223,6 +223,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     (
         "let tasks go that wait for money, by resume_task, which is a step",
         &[
+            "add_model",
             "correct_charge",
             "correct_service_price",
             "defer_service",
@@ -230,12 +231,14 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "end_service_price",
             "increase_budget",
             "release_charge",
+            "remove_model",
             "set_service_price",
             "settle_charge",
             "update_budget",
             "update_service",
         ],
     ),
+    ("only reads its task", &["gateway_token"]),
     (
         "make and end tasks of runs, as inserts and updates that are steps (workflows::)",
         &[
