@@ -42,6 +42,8 @@ const ACTS: &[&str] = &[
     "select devart.create_task('child', parent_task_id => '{own}')",
     "select devart.create_tasks('[{\"title\": \"child\", \"parent_task_id\": \"{own}\"}]')",
     "select devart.complete_step('{other}', '{other_token}', 'begun', '1')",
+    "select devart.complete_step_json('{other}', '{other_token}', 'begun', '1')",
+    "select devart.gateway_token('{own}', '{token}')",
     "select devart.fail_step('{other}', '{other_token}', 'begun', 'e')",
     "select devart.consume_approval('{approval}', sha256('ls'))",
     "select devart.defer_service('{service}', now() + interval '1 hour', 'asked to wait')",

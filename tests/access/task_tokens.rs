@@ -81,6 +81,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.reserve_charge('{service}', 1, task_id => '{own}', lease_token => '{token}')",
     "select devart.dispatch_task('{service}', 1, task_id => '{own}', lease_token => '{token}')",
     "select devart.mark_dispatched('{hold}', '{token}')",
+    "select devart.gateway_token('{own}', '{token}')",
 ];
 
 /// An agent with two tasks in hand, and a token for the first.

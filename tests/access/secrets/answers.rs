@@ -16,6 +16,7 @@ use crate::support::secrets::Answers;
 async fn paths(world: &World) -> Result<Vec<String>> {
     let document = world.api.anonymous.get("/api/openapi.json").await?;
     let document = document.expect(200);
+    let agent = world.agent.id.to_string();
     let mut paths = Vec::new();
     for (path, methods) in document["paths"].as_object().context("paths")? {
         if methods["get"].is_null() {
@@ -24,7 +25,8 @@ async fn paths(world: &World) -> Result<Vec<String>> {
         // Of what the world publishes.
         let path = &path
             .replace("{owner}/{name}", "acme/agent")
-            .replace("{version}", "1.0.0");
+            .replace("{version}", "1.0.0")
+            .replace("{short_id}", &agent[agent.len() - 8..]);
         let Some((list, rest)) = path.split_once("/{") else {
             paths.push(path.clone());
             continue;

@@ -258,6 +258,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         "decide about what a task does that is handed out already (exact_actions::, steps::once)",
         &[
             "complete_step",
+            "complete_step_json",
             "confirm_step",
             "consume_approval",
             "end_grant",

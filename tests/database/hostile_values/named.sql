@@ -31,7 +31,7 @@ with named (kind, thing) as (
     where a.name like 'named %'
     union all
     select case when t.title like 'cancelled %' then 'cancelled task' else 'task' end,
-        jsonb_build_object('id', t.id)
+        jsonb_build_object('id', t.id, 'short_id', right(t.id::text, 8))
     from devart.tasks t where t.title like any (array['victim %', 'cancelled %'])
     union all
     select 'leased task', jsonb_build_object(

@@ -23,6 +23,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/charges", "", "hold"),
     ("/api/events", "", "event"),
     ("/api/github/rules", "", "github rule"),
+    ("/api/ids", "", "task"),
     ("/api/inbox", "", "approval"),
     ("/api/knowledge", "", "document"),
     ("/api/me/views", "", "person"),

@@ -92,6 +92,7 @@ async fn nobody_is_asked_where_another_agent_has_the_money_for_the_substitute() 
 #[tokio::test]
 async fn people_grant_what_a_token_for_one_task_may_not_have() -> Result<()> {
     let db = Database::create().await?;
+    db.set("max_held_percent", json!(90)).await?;
     let (agent, _) = (db.agent(&[]).await?, db.agent(&[]).await?);
     let id = service(&db.owner, "model", "100").await?;
     let task = create(&db.owner, json!({"title": "t"})).await?;
