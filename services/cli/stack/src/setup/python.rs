@@ -83,10 +83,11 @@ fn stamp(layout: &Layout, with_tests: bool) -> Result<String> {
     let version = run(Command::new("/usr/bin/python3").arg("--version"))?;
     let project = file_sha256(&layout.repo.join("agents/sdk/pyproject.toml"))?;
     // Absent where only the programs and the SDK are installed.
-    let of_tests = file_sha256(&layout.repo.join(TEST_REQUIREMENTS)).unwrap_or_default();
+    let of_tests = file_sha256(&layout.repo.join(TEST_REQUIREMENTS)).ok();
+    let of_tests = of_tests.filter(|_| with_tests).unwrap_or_default();
     // An editable install points into the clone, so a moved clone needs a new one.
     Ok(format!(
-        "{}\n{}\n{project} {of_tests}\ntests {with_tests}\n",
+        "{}\n{}\n{project}{of_tests}\ntests {with_tests}\n",
         version.trim(),
         layout.repo.display()
     ))
