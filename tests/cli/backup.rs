@@ -106,3 +106,15 @@ async fn migrate_refuses_a_database_that_was_restored_without_its_roles() -> Res
     assert!(ran.stderr.contains("devart restore"), "{ran:?}");
     Ok(())
 }
+
+#[tokio::test]
+async fn migrate_refuses_a_database_that_was_restored_before_its_roles_existed() -> Result<()> {
+    let db = crate::support::Database::create().await?;
+    let url = db.url();
+    let restored = "
+        alter schema devart owner to current_user;
+        alter table auth.users owner to current_user";
+    run_sql(&mut connect(&url).await?, restored.to_owned()).await?;
+    devart(&url, &["migrate"])?.refused("restored before its roles existed");
+    Ok(())
+}

@@ -14,12 +14,23 @@ const MISSING: &str = "
     where to_regrole(r.name) is null
       and exists (select from devart_private.migrations m where m.name ^@ r.migration)";
 
-/// Refuses a migrated database whose roles do not exist.
+/// Such a restore leaves everything to the user who ran it, even if the roles are created later.
+const HAS_LOST_OWNERS: &str = "
+    select exists (
+        select from pg_namespace d, pg_namespace a, pg_class u
+        where d.nspname = 'devart' and pg_get_userbyid(d.nspowner) <> 'devart_owner'
+          and a.nspname = 'auth' and u.relnamespace = a.oid and u.relname = 'users'
+          and u.relowner = d.nspowner)
+       and exists (select from devart_private.migrations m where m.name ^@ '0003')";
+
+/// Refuses a migrated database whose roles do not exist, or did not when it was restored.
 pub(super) async fn require(connection: &mut PgConnection) -> Result<()> {
     if !super::exists(connection, "devart_private.migrations").await? {
         return Ok(());
     }
-    let missing = sqlx::query_scalar(MISSING).fetch_all(connection).await;
+    let missing = sqlx::query_scalar(MISSING)
+        .fetch_all(&mut *connection)
+        .await;
     let missing: Vec<String> = missing.context("looking for devart's roles")?;
     ensure!(
         missing.is_empty(),
@@ -28,6 +39,15 @@ pub(super) async fn require(connection: &mut PgConnection) -> Result<()> {
          for a plain dump, first create the roles by running `devart migrate` on an empty \
          database of this server, then run pg_restore and `devart migrate`",
         missing.join(", ")
+    );
+    let has_lost_owners: bool = sqlx::query_scalar(HAS_LOST_OWNERS)
+        .fetch_one(connection)
+        .await
+        .context("checking the owners of devart's objects")?;
+    ensure!(
+        !has_lost_owners,
+        "this database was restored before its roles existed, or with --no-owner, so its objects \
+         have the wrong owner. Drop it, restore it again with its owners, and run `devart migrate`"
     );
     Ok(())
 }
