@@ -272,6 +272,8 @@ set search_path = pg_catalog, pg_temp as $$
             union
             select r.user_id from devart.user_roles r
             where r.role <= 'supervisor'
+              -- `devart token` and the demo create this account. No user signs in with it.
+              and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')
               and not exists (
                   select from devart.approval_delegations d
                   where d.approval_id = p_approval.id and d.delegator = r.user_id)

@@ -84,6 +84,10 @@ async fn a_lone_admin_is_told_that_no_other_user_can_approve() -> Result<()> {
     create(&mut session, arguments).await?;
     let lacks = || sqlx::query_scalar::<_, bool>("select lacks_approvers from devart.inbox()");
     db.person("viewer").await?;
+    // The account behind `devart token --role supervisor`.
+    sqlx::query("select devart_private.put_user('supervisor@devart.local', null, 'supervisor')")
+        .execute(&db.owner)
+        .await?;
     assert!(lacks().fetch_one(&mut session).await?);
     db.person("supervisor").await?;
     assert!(!lacks().fetch_one(&mut session).await?);
