@@ -10,6 +10,8 @@ use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 /// easily confused: one Russian sentence can pass for Hebrew.
 const SINGLE_BYTE_EVIDENCE: usize = 200;
 const MULTI_BYTE_EVIDENCE: usize = 16;
+/// Punctuation and symbols of Windows-1252 that English text uses.
+const SYMBOLS: &str = "‘’“”–—…•€£°±©®™§×¼½¾\u{a0}";
 const ADVICE: &str = "save it as UTF-8";
 
 /// Reads a file as [`decode`] does. Errors name the file.
@@ -106,7 +108,35 @@ fn legacy_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
         true => SINGLE_BYTE_EVIDENCE,
         false => MULTI_BYTE_EVIDENCE,
     };
-    (evidence >= needed || text(guess) == text(WINDOWS_1252)).then_some(guess)
+    let (guessed, western) = (text(guess), text(WINDOWS_1252));
+    if guessed == western {
+        return (!is_mac_or_dos(&western)).then_some(guess);
+    }
+    if has_only_symbols(&western) {
+        return Some(WINDOWS_1252);
+    }
+    (evidence >= needed).then_some(guess)
+}
+
+fn neighbors(text: &str) -> impl Iterator<Item = (char, char)> {
+    text.chars().zip(text.chars().skip(1))
+}
+
+/// The detector needs letters, so it cannot place text that has only symbols outside ASCII. Next
+/// to a letter, the bytes of £ and ± are Polish letters.
+fn has_only_symbols(western: &str) -> bool {
+    let is_letter = |sign: char, other: char| "£±".contains(sign) && other.is_alphabetic();
+    western
+        .chars()
+        .all(|it| it.is_ascii() || SYMBOLS.contains(it))
+        && !neighbors(western).any(|(a, b)| is_letter(a, b) || is_letter(b, a))
+}
+
+/// Read as Windows-1252, the accented letters of Mac Roman and the DOS code pages become control
+/// characters, or capitals inside a word.
+fn is_mac_or_dos(western: &str) -> bool {
+    western.chars().any(|it| !it.is_ascii() && it.is_control())
+        || neighbors(western).any(|(a, b)| a.is_ascii_lowercase() && "ŠŽŸ".contains(b))
 }
 
 #[cfg(test)]
@@ -145,6 +175,8 @@ mod tests {
             (WINDOWS_1252, "Gebühr"),
             (WINDOWS_1252, "Die Gebühr beträgt 5 €."),
             (WINDOWS_1252, "It’s a “café” – £5"),
+            (WINDOWS_1252, "It’s “fine” – £5"),
+            (WINDOWS_1252, "Keep at 20°C ± 2"),
             (
                 WINDOWS_1250,
                 &"Zażółć gęślą jaźń. Opłata za przesyłkę wynosi pięć złotych, proszę.\n".repeat(15),
@@ -172,6 +204,8 @@ mod tests {
                     .0,
                 "cannot be determined",
             ),
+            (b"Die Geb\x9fhr betr\x8agt f\x9fnf", "cannot be determined"),
+            (b"Die Geb\x81hr betr\x84gt f\x81nf", "cannot be determined"),
             (b"\xff\xfea\0\0\xd8", "not valid UTF-16LE"),
             (b"\x01\x02\x03\x04\x05\x06\x07", "not text"),
         ] {
