@@ -22,6 +22,12 @@ it("keeps every digit of a number through an edit, and drops the version", () =>
   expect(json(writeDefinition(definition as object))).toBe('{"name":"a","order":9007199254740993}');
 });
 
+it("reads numbers as the CLI does", () => {
+  expect(json("zip: 01234\nv: 1.10\nhex: 0x1F\nn: 5\nm: {007: a}")).toBe(
+    '{"zip":"01234","v":1.10,"hex":"0x1F","n":5,"m":{"007":"a"}}',
+  );
+});
+
 it("names the line of a mistake", () => {
   expect(firstMistake("name: a\ntitle_template: {{ run.id }}")).toMatch(/^Line 2: .*quotes/);
   expect(firstMistake("name: a\ntitle_template: {{ run.id }} b")).toMatch(/^Line 2: .*quotes/);

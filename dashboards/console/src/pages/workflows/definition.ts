@@ -20,6 +20,7 @@ export interface Mistake {
 }
 
 const FIELDS = ["name", "version", "description", "variables_schema", "timeout_seconds", "templates"];
+const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
 function parse(text: string): Document {
   return parseDocument(text, { merge: true, prettyErrors: false });
@@ -36,9 +37,10 @@ export function readDefinition(text: string): { definition: unknown; mistakes: M
     },
     Scalar(key, node) {
       const { value, source = "" } = node;
-      if (key !== "key" && typeof value === "number" && /^-?\d+(\.\d+)?$/.test(source)) {
-        node.value = numberOf(source);
-      }
+      if (typeof value !== "number") return;
+      // As in `devart workflow apply`: only JSON's numbers are numbers, so 01234 is a string.
+      if (key === "key" || !JSON_NUMBER.test(source)) node.value = source;
+      else if (String(value) !== source) node.value = new ExactNumber(source);
     },
   });
   if (mistakes.length > 0) return { definition: null, mistakes };
