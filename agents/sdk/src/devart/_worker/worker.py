@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import signal
 import threading
 import time
@@ -174,11 +175,14 @@ class Worker:
 
     def _wait_until_finished(self) -> object | None:
         """Wait for the end of the work: return None, or what asked a second time to stop."""
-        if self._next_message() is _DRAINED:
+        if (first := self._next_message()) is _DRAINED:
             return None
-        _log.info(
+        running = len(self._heartbeat.held())
+        # A warning shows without logging configuration, and explains why the process stays.
+        _log.log(
+            logging.WARNING if running and isinstance(first, signal.Signals) else logging.INFO,
             "stopping after %d running task(s); a second signal requeues them",
-            len(self._heartbeat.held()),
+            running,
         )
         self.stop()
         second = self._next_message()
@@ -445,6 +449,9 @@ class Worker:
             else:
                 _log.info("task %s is %s", task.id, state.status)
                 return
+        if self._leaving.is_set():
+            _log.info("task %s was interrupted by the shutdown", task.id)
+            return
         _log.warning(
             "dropped the outcome of task %s, attempt %d: its lease was lost",
             task.id,
