@@ -76,7 +76,7 @@ async fn commands_take_short_ids_and_names() -> Result<()> {
     let paused = devart(&url, &["pause", "service", "gpt-4o"])?.ok();
     assert!(paused.stdout.contains(&model.to_string()), "{paused:?}");
     let resumed = devart(&url, &["resume", "service", &short(model)])?.ok();
-    assert_eq!(resumed.stdout, "It goes on.\n");
+    assert_eq!(resumed.stdout, "Resumed.\n");
     devart(&url, &["pause", "service", "gpt-5"])?.refused("no service matches gpt-5");
 
     let twin = format!("00000000-0000-7000-8000-0000{}", short(model));
@@ -149,5 +149,14 @@ async fn the_api_takes_a_services_name_in_place_of_its_id() -> Result<()> {
         .post("/api/tasks", json!({"title": "t", "service_id": "nothing"}))
         .await?;
     assert_eq!(refused.expect(422)["field"], "service_id");
+    Ok(())
+}
+
+#[tokio::test]
+async fn registering_a_name_again_says_how_to_get_a_new_key() -> Result<()> {
+    let db = Database::create().await?;
+    let url = db.url();
+    devart(&url, &["agent", "register", "twice"])?.ok();
+    devart(&url, &["agent", "register", "twice"])?.refused("create a new key");
     Ok(())
 }

@@ -132,7 +132,7 @@ async fn each_way_out_that_doctor_prints_leads_out() -> Result<()> {
 
 /// No command lifts that: the way out says why it is so.
 async fn sandboxes_are_forbidden(clone: &Clone) -> Result<()> {
-    if clone.finding("walls", "")?.is_none() {
+    if clone.finding("isolation", "")?.is_none() {
         clone.must(
             r#"cp .devart/bin/devart-sandbox .devart/bin/real
                printf '#!/bin/sh\nexec bwrap %s -- "$(dirname "$0")/real"\n' \
@@ -141,7 +141,7 @@ async fn sandboxes_are_forbidden(clone: &Clone) -> Result<()> {
                devart up"#,
         )?;
     }
-    let found = clone.found("walls").await;
+    let found = clone.found("isolation").await;
     let log = clone.must(found.command())?;
     ensure!(log.contains("this machine can make none"), "{log}");
     Ok(())
@@ -281,6 +281,6 @@ async fn accounts_are_for_everybody(clone: &Clone) -> Result<()> {
         r#". .devart/env && psql -X "$DATABASE_URL" -c "
            select devart.set_setting('sign_up_open', 'true')""#,
     )?;
-    clone.mend("newcomers", as_printed).await?;
+    clone.mend("sign-up", as_printed).await?;
     Ok(())
 }

@@ -557,7 +557,7 @@ async fn what_could_never_start_is_refused() -> Result<()> {
         ),
         (
             json!({"workflow": "x"}),
-            "workflow names no active workflow: x",
+            "workflow does not exist or is not active: x",
         ),
         (json!({"variables": {"n": 1}}), "variables must fit"),
     ] {

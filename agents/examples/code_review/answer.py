@@ -29,10 +29,10 @@ def write_answer(findings: Sequence[Finding], *, incomplete: bool = False) -> di
     if incomplete:
         points.append("The model's reply was cut off at its output limit; only rules were applied.")
     if shown:
-        points.append(f"{len(shown)} remark(s) on lines")
+        points.append(f"{len(shown)} inline comment(s)")
     if left_out:
-        points.append(f"{left_out} more, for which there is no room")
-    lines = [f"**{_capital(verdict)}**", "", *(f"- {it}" for it in points or ["no remarks"])]
+        points.append(f"{left_out} more not shown")
+    lines = [f"**{_capital(verdict)}**", "", *(f"- {it}" for it in points or ["no comments"])]
     return {
         "verdict": verdict,
         "body": "\n".join(lines),

@@ -122,7 +122,7 @@ def _review_subject(pull: PullRequest) -> list[Finding]:
         Finding(
             "sensitive",
             "warning",
-            f"It mentions {match[0]!r}: have somebody look who knows that part.",
+            f"It mentions {match[0]!r}: ask an owner of that code to review it.",
         )
     ]
 

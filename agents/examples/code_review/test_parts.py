@@ -45,7 +45,7 @@ def test_a_review_is_given_on_the_lines_and_concludes_the_check() -> None:
     assert result["summary"] == "octo/hello#2 by somebody: comments, 2 finding(s), risk 17 of 100"
     assert result["published"]
     [review], [check] = rehearsal.reviews, rehearsal.conclusions
-    assert review["body"] == "**Comments**\n\n- 2 remark(s) on lines"
+    assert review["body"] == "**Comments**\n\n- 2 inline comment(s)"
     # The worst first.
     assert [(it["path"], it["line"]) for it in review["comments"]] == [
         ("hello.py", 3),
@@ -96,10 +96,10 @@ def test_people_see_all_that_is_published() -> None:
     part(Rehearsal(people=people), "feedback", answer=write_answer(findings))
     for words in ("**Changes requested**", "- error: Split it.", "a.py", "7", "Why?", "failure"):
         assert words in asked[0]
-    assert write_answer([])["body"] == "**Looks fine**\n\n- no remarks"
+    assert write_answer([])["body"] == "**Looks fine**\n\n- no comments"
     many = write_answer([Finding("x", "info", "Why?", "a.py", n) for n in range(1, 41)])
     assert len(many["comments"]) == 30
-    assert many["body"].endswith("- 10 more, for which there is no room")
+    assert many["body"].endswith("- 10 more not shown")
 
 
 def with_model(

@@ -54,7 +54,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      '{"type": "number", "unit": "seconds", "minimum": 5, "maximum": 86400}'),
     ('approval_quorum', '1',
      'The number of votes needed to approve a request.',
-     '{"type": "integer", "unit": "people", "minimum": 1, "maximum": 20}'),
+     '{"type": "integer", "unit": "votes", "minimum": 1, "maximum": 20}'),
     ('approval_expiry_seconds', '259200',
      'How long an approval request waits for votes.',
      '{"type": "number", "unit": "seconds", "minimum": 60, "maximum": 31536000}'),
@@ -292,7 +292,7 @@ begin
     select s.* into v_setting from devart.system_settings s where s.key = p_key for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'key', format('names no setting: %s', left(p_key, 100)), 'P0002');
+            'key', format('is not a known setting: %s', left(p_key, 100)), 'P0002');
     end if;
     return v_setting;
 end

@@ -178,7 +178,8 @@ begin
         where w.id = devart_private.newest_workflow(new.workflow);
         if not found then
             perform devart_private.refuse_argument(
-                'workflow', format('names no active workflow: %s', left(new.workflow, 200)));
+                'workflow',
+                format('does not exist or is not active: %s', left(new.workflow, 200)));
         end if;
         if tg_op = 'INSERT' or not old.is_active then
             new.active_since := now();

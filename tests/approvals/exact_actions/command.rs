@@ -154,3 +154,18 @@ async fn the_command_says_what_strangers_may_have_written() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_inbox_shows_an_error_without_its_traceback() -> Result<()> {
+    let work = Work::create().await?;
+    sqlx::query(
+        "insert into devart.tasks (title, status, finished_at, last_error)
+         values ('report', 'FAILED', now(), $1::text)",
+    )
+    .bind("KeyError: 'url'\n\nTraceback (most recent call last):\n  File \"agent.py\"")
+    .execute(&work.db.owner)
+    .await?;
+    let (_, shown) = run(&work, &["inbox"])?;
+    assert!(shown.contains("report: KeyError: 'url'\n"), "{shown}");
+    Ok(())
+}

@@ -104,8 +104,7 @@ async fn named_id<S: Send + Sync>(
     name: &'static str,
 ) -> ApiResult<Uuid> {
     let text = segment(parts, state, |other| other == name).await?;
-    let malformed = || ApiError::malformed(format!("{name} must be a UUID")).with_field(name);
-    Uuid::parse_str(&text).map_err(|_| malformed())
+    Uuid::parse_str(&text).map_err(|_| not_a_uuid(name))
 }
 
 pub(super) async fn segment<S: Send + Sync>(
@@ -124,7 +123,12 @@ pub(super) async fn segment<S: Send + Sync>(
 }
 
 fn parse_id(text: &str) -> ApiResult<Uuid> {
-    Uuid::parse_str(text).map_err(|_| ApiError::malformed("id must be a UUID").with_field("id"))
+    Uuid::parse_str(text).map_err(|_| not_a_uuid("id"))
+}
+
+fn not_a_uuid(name: &'static str) -> ApiError {
+    let message = format!("{name} must be a UUID; GET /api/ids/{{short_id}} resolves a short id");
+    ApiError::malformed(message).with_field(name)
 }
 
 /// Reads a query string.

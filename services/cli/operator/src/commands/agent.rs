@@ -1,6 +1,6 @@
 //! `devart agent register`: a new agent and its key.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow};
 use devart_common::database;
 use serde_json::Value;
 use sqlx::Connection;
@@ -13,7 +13,7 @@ pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
         .bind(capabilities)
         .fetch_one(&mut connection)
         .await
-        .map_err(database::explain)
+        .map_err(refusal)
         .with_context(|| format!("registering the agent {name}"))?;
     connection.close().await?;
     let key = row
@@ -21,4 +21,17 @@ pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
         .and_then(Value::as_str)
         .context("the database gave no key")?;
     Ok(key.to_owned())
+}
+
+fn refusal(error: sqlx::Error) -> anyhow::Error {
+    let is_taken = error
+        .as_database_error()
+        .is_some_and(|it| it.code().as_deref() == Some("23505"));
+    if is_taken {
+        return anyhow!(
+            "it already exists. Choose another name, or create a new key for it in the console \
+             (Agents, Create key) or with POST /api/agents/ID/keys"
+        );
+    }
+    database::explain(error)
 }

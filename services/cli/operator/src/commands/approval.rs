@@ -123,7 +123,8 @@ struct Trouble {
 }
 
 const TROUBLES: &str = "
-    select id, kind, coalesce(trust = 'external', false) as is_from_outside, title, why
+    select id, kind, coalesce(trust = 'external', false) as is_from_outside, title,
+           devart_private.error_summary(why) as why
     from devart.inbox($2, 1000)
     where kind <> 'approval' and ($1 is null or id = $1)";
 

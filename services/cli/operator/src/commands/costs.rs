@@ -31,6 +31,8 @@ fn reason(text: &str) -> Result<String, String> {
 struct Table {
     about: &'static str,
     columns: &'static [&'static str],
+    /// The indexes of the columns that are amounts of money.
+    amounts: &'static [usize],
     rows: &'static str,
 }
 
@@ -38,28 +40,31 @@ const TABLES: [Table; 4] = [
     Table {
         about: "Spent, day by day (UTC)",
         columns: &["day", "USD", "calls"],
+        amounts: &[1],
         rows: "
-            select array[day::text, round(spent_usd, 2)::text, calls::text]
+            select array[day::text, spent_usd::text, calls::text]
             from devart.usage_by('{day}', (now() at time zone 'UTC')::date - $1 + 1)
             order by day desc",
     },
     Table {
         about: "Tasks, by kind",
         columns: &["kind", "tasks", "USD", "average", "p95", "failed", "wasted"],
+        amounts: &[2, 3, 4, 6],
         rows: "
             select array[
-                kind, tasks::text, round(total_usd, 2)::text, round(average_usd, 4)::text,
-                round(p95_usd, 4)::text, failed_percent || ' %', round(wasted_usd, 2)::text]
+                kind, tasks::text, total_usd::text, average_usd::text,
+                p95_usd::text, failed_percent || ' %', wasted_usd::text]
             from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1) limit 50",
     },
     Table {
         about: "Services, with projected spend at the end of the budget window",
         columns: &["service", "spent", "limit", "expected", "±", "window ends"],
+        amounts: &[1, 2, 3, 4],
         rows: "
             select array[
-                service, round(spent_usd, 2)::text, coalesce(round(budget_usd, 2)::text, '-'),
-                coalesce(round(expected_usd, 2)::text, '-'),
-                coalesce(round(give_or_take_usd, 2)::text, '?'),
+                service, spent_usd::text, coalesce(budget_usd::text, '-'),
+                coalesce(case when days_known >= 1 then expected_usd::text end, '-'),
+                coalesce(give_or_take_usd::text, '-'),
                 coalesce(to_char(window_end at time zone 'UTC', 'YYYY-MM-DD HH24:MI'), 'never')]
             from devart.spending_forecast
             where $1 > 0 and (spent_usd > 0 or expected_usd > 0)
@@ -68,9 +73,10 @@ const TABLES: [Table; 4] = [
     Table {
         about: "Cost anomalies (details: devart costs TASK)",
         columns: &["task", "kind", "USD", "usually"],
+        amounts: &[2, 3],
         rows: "
             select array[
-                task_id::text, kind, round(cost_usd, 4)::text, round(usual_usd, 4)::text]
+                task_id::text, kind, cost_usd::text, usual_usd::text]
             from devart.task_flags
             where ended_at is null and flagged_at > now() - $1 * interval '1 day'
             order by flagged_at desc limit 20",
@@ -88,10 +94,12 @@ const FLAG: &str = "
                 || 'deviations of %s'
             else '%s USD is more than %s: the median of %s tasks, %s, plus %s deviations of %s'
         end,
-        round(cost_usd, 4), round(most_usd, 4), tasks, round(usual_usd, 4), deviations,
-        round(spread_usd, 4)),
+        round(cost_usd, digits), round(most_usd, digits), tasks, round(usual_usd, digits),
+        deviations, round(spread_usd, digits)),
         ended_at is null, reason
-    from devart.task_flags where task_id = $1";
+    from devart.task_flags,
+        lateral (select case when usual_usd < 0.01 then 6 else 4 end as digits) d
+    where task_id = $1";
 
 /// An attempt as `devart.task_costs` tells it.
 #[derive(serde::Deserialize)]
@@ -145,15 +153,32 @@ impl Table {
     fn print(&self, rows: Vec<Vec<String>>) {
         let names = self.columns.iter().map(|name| (*name).to_owned());
         let mut cells = vec![names.collect::<Vec<_>>()];
-        cells.extend(
-            rows.iter()
-                .map(|row| row.iter().map(|cell| output::one_line(cell)).collect()),
-        );
+        for row in &rows {
+            let mut row: Vec<String> = row.iter().map(|cell| output::one_line(cell)).collect();
+            for &column in self.amounts {
+                row[column] = amount(&row[column]);
+            }
+            cells.push(row);
+        }
         say!("{}", self.about);
         columns::aligned(&cells)
             .iter()
             .for_each(|line| say!("  {line}"));
         say!("");
+    }
+}
+
+/// Rounds to cents, with up to six decimals for small amounts. Other text is unchanged.
+fn amount(text: &str) -> String {
+    let Ok(usd) = text.parse::<f64>() else {
+        return text.to_owned();
+    };
+    let decimals: usize = if usd.abs() < 0.01 { 6 } else { 4 };
+    let precise = format!("{usd:.decimals$}");
+    let precise = precise.trim_end_matches('0');
+    match usd.abs() < 1.0 && precise.trim_start_matches('-').len() > "0.00".len() {
+        true => precise.to_owned(),
+        false => format!("{usd:.2}"),
     }
 }
 
@@ -191,7 +216,7 @@ impl Attempt {
             Some(number) => format!("attempt {number}"),
             None => "outside of any attempt".to_owned(),
         };
-        let outcome = self.outcome.as_deref().unwrap_or("lasts");
+        let outcome = self.outcome.as_deref().unwrap_or("running");
         let wasted = match self.wasted_usd.as_f64() {
             Some(0.0) => String::new(),
             _ => format!(", {} of it wasted", self.wasted_usd),
@@ -225,6 +250,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn small_amounts_keep_their_digits() {
+        for (stored, shown) in [
+            ("0.000001", "0.000001"),
+            ("0.003000", "0.003"),
+            ("0.123412", "0.1234"),
+            ("0.500000", "0.50"),
+            ("0", "0.00"),
+            ("100.001000", "100.00"),
+            ("-", "-"),
+        ] {
+            assert_eq!(amount(stored), shown);
+        }
+    }
+
+    #[test]
     fn an_attempt_says_what_it_cost_and_what_of_that_was_for_nothing() {
         let line = |attempt| {
             let attempt: Attempt = serde_json::from_value(attempt).expect("an attempt");
@@ -235,6 +275,6 @@ mod tests {
         });
         assert_eq!(line(failed), "attempt 1: 1.25 (failed, 1.0 of it wasted)");
         let lasting = json!({"attempt": null, "spent_usd": 2, "outcome": null, "wasted_usd": 0});
-        assert_eq!(line(lasting), "outside of any attempt: 2 (lasts)");
+        assert_eq!(line(lasting), "outside of any attempt: 2 (running)");
     }
 }

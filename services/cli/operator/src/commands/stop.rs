@@ -114,8 +114,8 @@ pub async fn resume(it: &Resume) -> Result<()> {
         .map_err(database::explain)
         .context("resuming")?;
     match was_stopped {
-        true => say!("It goes on."),
-        false => say!("That was not stopped."),
+        true => say!("Resumed."),
+        false => say!("Nothing to resume."),
     }
     still_stopped(&mut connection).await?;
     close(connection).await

@@ -101,7 +101,9 @@ async fn list_stuck(connection: &mut PgConnection) -> Result<()> {
         .map_err(database::explain)
         .context("looking for what is stuck")?;
     if stuck.is_empty() {
-        say!("No task is stuck. To see why a task has not finished: devart why TASK");
+        say!("No task is stuck. This check skips tasks that wait for an agent or an approval.");
+        say!("To see what needs your attention: devart inbox");
+        say!("To see why a task has not finished: devart why TASK");
     }
     for (task_id, title, status, problem) in stuck {
         say!(

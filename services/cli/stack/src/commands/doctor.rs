@@ -362,13 +362,13 @@ async fn database(layout: &Layout) -> Vec<Check> {
             .unwrap_or_else(|error| bad(format!("{error:#}"), way_out("postgres", &error))),
     };
     let newcomers = Check {
-        what: "newcomers",
+        what: "sign-up",
         finding: newcomers(&mut connection)
             .await
             .unwrap_or_else(|error| bad(format!("{error:#}"), "devart migrate")),
     };
     let walls = Check {
-        what: "walls",
+        what: "isolation",
         finding: walls(&mut connection)
             .await
             .unwrap_or_else(|error| bad(format!("{error:#}"), "devart migrate")),
