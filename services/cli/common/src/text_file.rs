@@ -112,7 +112,7 @@ fn legacy_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
     if guessed == western {
         return (!is_mac_or_dos(&western)).then_some(guess);
     }
-    if has_only_symbols(&western) {
+    if has_only_symbols(&western) || (guessed.contains('Ł') && has_pound_prices(&western)) {
         return Some(WINDOWS_1252);
     }
     (evidence >= needed).then_some(guess)
@@ -130,6 +130,12 @@ fn has_only_symbols(western: &str) -> bool {
         .chars()
         .all(|it| it.is_ascii() || SYMBOLS.contains(it))
         && !neighbors(western).any(|(a, b)| is_letter(a, b) || is_letter(b, a))
+}
+
+/// Whether most pound signs start a price. Windows-1250 has Ł at the same byte.
+fn has_pound_prices(western: &str) -> bool {
+    let prices = neighbors(western).filter(|(a, b)| *a == '£' && b.is_ascii_digit());
+    2 * prices.count() > western.matches('£').count()
 }
 
 /// Read as Windows-1252, the accented letters of Mac Roman and the DOS code pages become control
@@ -177,6 +183,8 @@ mod tests {
             (WINDOWS_1252, "It’s a “café” – £5"),
             (WINDOWS_1252, "It’s “fine” – £5"),
             (WINDOWS_1252, "Keep at 20°C ± 2"),
+            (WINDOWS_1252, "The fee is £5."),
+            (WINDOWS_1252, &"Item 1,£1.50\n".repeat(250)),
             (
                 WINDOWS_1250,
                 &"Zażółć gęślą jaźń. Opłata za przesyłkę wynosi pięć złotych, proszę.\n".repeat(15),
