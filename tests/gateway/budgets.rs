@@ -218,6 +218,18 @@ async fn a_call_waits_when_only_other_holds_are_in_the_way() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_call_waits_for_other_holds_rather_than_get_a_low_cap() -> Result<()> {
+    let world = World::start_with(&[("GATEWAY_WAIT_SECONDS", "600")]).await?;
+    // 10,000 output tokens, of which the first call holds 8,192.
+    world.model("smart", json!({"budget_usd": 0.04})).await?;
+    let first = open_stream(&world.client, CHAT, "mock:tokens=10 mock:delay=50").await?;
+    let second = chat(&world.client, "mock:tokens=3000").await?.expect(200);
+    assert_eq!(second["choices"][0]["finish_reason"], "stop");
+    first.text().await?;
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_agent_cannot_settle_or_release_the_hold_of_its_own_call() -> Result<()> {
     let world = World::start().await?;
     let stream = open_stream(&world.client, CHAT, "mock:tokens=2000 mock:delay=500").await?;

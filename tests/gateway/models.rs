@@ -43,6 +43,11 @@ async fn the_command_adds_lists_and_removes_models() -> Result<()> {
         ("add smart --output-price 20", true, "$3 $20 $5 $0 gpt-4o"),
         ("add unheard-of", false, "--provider PROVIDER"),
         (
+            "add gpt-4o --provider opnai",
+            false,
+            "did you mean --provider openai?",
+        ),
+        (
             "add local --provider ollama --upstream qwen3",
             false,
             "--input-price USD",

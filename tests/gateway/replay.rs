@@ -100,6 +100,66 @@ async fn after_a_reported_failure_or_a_manual_retry_the_model_is_asked_again() -
     Ok(())
 }
 
+/// The next attempt, after this one has reported a failure.
+async fn after_failure(world: &World, claim: &Claim) -> Result<(Claim, Http)> {
+    queue::fail(&world.db.owner, claim, true).await?;
+    queue::make_due(&world.db.owner, claim.task_id).await?;
+    world.db.maintain().await?;
+    world.claim().await
+}
+
+#[tokio::test]
+async fn after_a_failure_that_the_provider_caused_earlier_calls_are_replayed() -> Result<()> {
+    let world = World::start().await?;
+    queue::create(&world.db.owner, json!({"title": "t", "max_retries": 9})).await?;
+    let (mut claim, mut client) = world.claim().await?;
+    chat(&client, "Hi").await?.expect(200);
+    // The last request is not sent: the 429 before it has deferred the model.
+    for text in [
+        "mock:status=500",
+        "mock:tokens=100 mock:delay=1 mock:cut",
+        "mock:status=429",
+        "Next",
+    ] {
+        let answer = client.post(CHAT, streamed(CHAT, text)).await;
+        assert!(!answer.is_ok_and(|it| it.status == 200), "{text}");
+        (claim, client) = after_failure(&world, &claim).await?;
+        assert!(is_replay(&chat(&client, "Hi").await?), "{text}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn after_a_failure_that_a_killed_gateway_caused_earlier_calls_are_replayed() -> Result<()> {
+    let mut world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    chat(&client, "Hi").await?.expect(200);
+    let _endless = open_stream(&client, CHAT, "mock:tokens=5000 mock:delay=50").await?;
+    world.gateway.kill();
+    world.gateway = Gateway::start(&world.db, &world.provider.url).await?;
+    let (_, client) = after_failure(&world, &claim).await?;
+    assert!(is_replay(&chat(&client, "Hi").await?));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rejected_request_or_an_error_that_was_overcome_does_not_keep_replay_on() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    chat(&client, "Hi").await?.expect(200);
+    chat(&client, "mock:status=400").await?.expect(400);
+    let (claim, client) = after_failure(&world, &claim).await?;
+    assert!(!is_replay(&chat(&client, "Hi").await?));
+
+    for (upstream, status) in [("mock:status=500", 500), ("healthy", 200)] {
+        world.model("smart", json!({"upstream": upstream})).await?;
+        chat(&client, "Next").await?.expect(status);
+    }
+    let (_, client) = after_failure(&world, &claim).await?;
+    assert!(!is_replay(&chat(&client, "Hi").await?));
+    Ok(())
+}
+
 #[tokio::test]
 async fn an_attempt_waits_for_the_call_that_the_last_one_left_running() -> Result<()> {
     let world = World::start().await?;

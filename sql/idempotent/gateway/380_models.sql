@@ -190,8 +190,10 @@ begin
         perform devart_private.refuse_argument('input_price', format(
             'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
             'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
-            '(dollars per million tokens; 0 for a local model)',
-            v_upstream, v_provider, add_model.name));
+            '(dollars per million tokens; 0 for a local model)%4$s',
+            v_upstream, v_provider, add_model.name,
+            '. Or did you mean --provider '
+                || (devart_private.catalog_entry(null, v_upstream)).provider || '?'));
     end if;
     return v_id;
 end
