@@ -48,9 +48,16 @@ pub fn require_lines(entries: &[(String, String)]) -> Result<()> {
 fn render(comment: &str, entries: &[(String, String)]) -> String {
     let mut text = format!("# {comment}\n");
     for (name, value) in entries {
-        text.push_str(&format!("export {name}={}\n", quote(value)));
+        let export = if is_provider_key(name) { "" } else { "export " };
+        text.push_str(&format!("{export}{name}={}\n", quote(value)));
     }
     text
+}
+
+/// These are not exported, so that an agent started from the sourcing shell does not inherit them.
+fn is_provider_key(name: &str) -> bool {
+    matches!(name, "OPENAI_API_KEY" | "ANTHROPIC_API_KEY")
+        || (name.starts_with("GATEWAY_PROVIDER_") && name.ends_with("_KEY"))
 }
 
 /// Single quotes, which the shell leaves alone entirely.
@@ -114,6 +121,20 @@ mod tests {
             .output()
             .expect("sh runs");
         assert_eq!(String::from_utf8_lossy(&output.stdout), "it's $HOME `x`");
+    }
+
+    #[test]
+    fn provider_keys_are_read_back_but_not_exported() {
+        for (name, is_exported) in [
+            ("OPENAI_API_KEY", false),
+            ("ANTHROPIC_API_KEY", false),
+            ("GATEWAY_PROVIDER_X_KEY", false),
+            ("GATEWAY_PROVIDER_X_URL", true),
+        ] {
+            let text = render("note", &[(name.to_owned(), "value".to_owned())]);
+            assert_eq!(text.contains("export "), is_exported, "{name}");
+            assert_eq!(parse(&text)[name], "value");
+        }
     }
 
     #[test]
