@@ -33,12 +33,14 @@ struct Found {
 }
 
 async fn add_documents(db: &Database) -> Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
+    // The pages that the questions were labelled for. They stay fixed, so only search moves the score.
+    let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("knowledge/judged.tar.gz");
+    let folder = std::env::temp_dir().join(format!("devart-judged-{}", uuid::Uuid::now_v7()));
+    std::fs::create_dir(&folder)?;
+    let mut tar = std::process::Command::new("tar");
+    let unpacked = tar.arg("-xzf").arg(pages).arg("-C").arg(&folder).status()?;
+    anyhow::ensure!(unpacked.success(), "unpacking the pages");
     for file in documents::find(&folder)?.files {
-        // The questions are labelled with handwritten pages for users.
-        if file.starts_with(folder.join("design")) || file.starts_with(folder.join("reference")) {
-            continue;
-        }
         let document = documents::read(&file)?;
         let name = file.file_stem().context("a name")?.to_string_lossy();
         sqlx::query("select devart.add_knowledge($1, $2, source => $3)")
@@ -48,7 +50,7 @@ async fn add_documents(db: &Database) -> Result<()> {
             .execute(&db.owner)
             .await?;
     }
-    Ok(())
+    Ok(std::fs::remove_dir_all(folder)?)
 }
 
 /// The normalised discounted cumulative gain of documents in this order, each where it comes first.
