@@ -270,7 +270,7 @@ async fn part_stands_still(clone: &Clone) -> Result<()> {
         .mend("telegram", |command| {
             // Stopping takes as long as it takes, and says whom it waited for.
             let (down, up) = command.split_once("; ").expect("two commands");
-            format!("{down} | tee said && grep -q 'waiting for telegram' said && grep -q 'by force: telegram' said && {up}")
+            format!("{down} | tee said && grep -q 'waiting for telegram' said && grep -q 'was killed: telegram' said && {up}")
         })
         .await?;
     Ok(())
