@@ -124,7 +124,10 @@ async fn what_an_answer_let_begin_under_a_lease_is_not_told_again_without_it() -
             assert_eq!(again.problem(409), "lease_lost", "{path} after {change}");
         }
     }
-    assert_eq!(standing(&db.owner, id).await?.spent_usd, usd("1"));
+    // One charge of 1, and holds of 3 that maintenance may have presumed spent by now.
+    let money = standing(&db.owner, id).await?;
+    assert!(money.spent_usd >= usd("1"));
+    assert_eq!(money.spent_usd + money.held_usd, usd("4"));
     Ok(())
 }
 

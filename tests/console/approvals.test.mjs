@@ -8,7 +8,10 @@ test("a lone admin is told why they cannot approve, and turns on self-approval",
   await page.goto("/inbox");
   await page.getByText("No other user can approve this request").waitFor();
   await page.getByRole("button", { name: "Turn on self-approval" }).click();
-  await page.getByRole("button", { name: "Approve", exact: true }).click();
+  await page.getByText("No other user can approve this request").waitFor({ state: "hidden" });
+  // The button is enabled once the request has been on the screen for a moment.
+  const approve = page.getByRole("button", { name: "Approve", exact: true });
+  await approve.and(page.locator(":not([aria-disabled])")).click();
   await page.getByText("Your inbox is empty").waitFor();
   assert.equal(sql(`select status from devart.tasks where id = '${body.id}'`), "TODO");
   sql(`select devart.delete_task('${body.id}')`);
