@@ -5446,11 +5446,15 @@ begin;
 
 set local role devart_owner;
 
-alter table devart.task_steps add column result_json json;
+create domain devart.step_result_text as json
+    constraint task_steps_result_json_check
+        check (devart_private.check_json(value::jsonb, 'result_json', 4194304));
+
+alter table devart.task_steps add column result_json devart.step_result_text;
 comment on column devart.task_steps.result_json is
     'The result with its keys in the order in which complete_step_json received them; else null.';
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0500_step_result_text.sql', '8c0611baae8dda77c3cfe254f931a49284ab0bfb25e4b005717dc06409ea360e');
+insert into devart_private.migrations (name, sha256) values ('0500_step_result_text.sql', '41954d0e1bc8c04334a132ee12c42b523f5216bb1db76d9e5d20a2fad3a155cc');
 commit;
 
 -- ---- sql/incremental/0501_search_terms.sql ----
@@ -5641,6 +5645,27 @@ create table devart_private.model_bodies (
 );
 reset role;
 insert into devart_private.migrations (name, sha256) values ('0532_model_calls.sql', '39eddfb47ad1d2f7190c3c2b2af56059ac2be4a588d04e53eef638040e61216c');
+commit;
+
+-- ---- sql/incremental/0533_model_amounts.sql ----
+
+begin;
+-- Amounts of models and their calls are numbers, as all others are: neither NaN nor infinity.
+
+set local role devart_owner;
+
+alter table devart.model_calls
+    add constraint model_calls_cost_usd_check check (cost_usd < 'Infinity');
+alter table devart.model_catalog
+    add constraint model_catalog_input_price_check check (input_price < 'Infinity'),
+    add constraint model_catalog_output_price_check check (output_price < 'Infinity'),
+    add constraint model_catalog_cached_input_price_check check (cached_input_price < 'Infinity'),
+    add constraint model_catalog_cache_write_price_check check (cache_write_price < 'Infinity'),
+    add constraint model_catalog_cache_write_1h_price_check
+        check (cache_write_1h_price < 'Infinity'),
+    add constraint model_catalog_web_search_price_check check (web_search_price < 'Infinity');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0533_model_amounts.sql', 'f7e7213216f71729753c187323cd5e6f30e769bfa0797a1538ef4688affa23d4');
 commit;
 
 -- ---- sql/idempotent/100_identity.sql ----
@@ -7068,7 +7093,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      '{"type": "number", "unit": "seconds", "minimum": 5, "maximum": 86400}'),
     ('approval_quorum', '1',
      'The number of votes needed to approve a request.',
-     '{"type": "integer", "unit": "people", "minimum": 1, "maximum": 20}'),
+     '{"type": "integer", "unit": "votes", "minimum": 1, "maximum": 20}'),
     ('approval_expiry_seconds', '259200',
      'How long an approval request waits for votes.',
      '{"type": "number", "unit": "seconds", "minimum": 60, "maximum": 31536000}'),
@@ -7306,7 +7331,7 @@ begin
     select s.* into v_setting from devart.system_settings s where s.key = p_key for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'key', format('names no setting: %s', left(p_key, 100)), 'P0002');
+            'key', format('is not a known setting: %s', left(p_key, 100)), 'P0002');
     end if;
     return v_setting;
 end
@@ -16876,8 +16901,10 @@ begin
         perform devart_private.refuse_argument('input_price', format(
             'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
             'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
-            '(dollars per million tokens; 0 for a local model)',
-            v_upstream, v_provider, add_model.name));
+            '(dollars per million tokens; 0 for a local model)%4$s',
+            v_upstream, v_provider, add_model.name,
+            '. Or did you mean --provider '
+                || (devart_private.catalog_entry(null, v_upstream)).provider || '?'));
     end if;
     return v_id;
 end
@@ -18609,12 +18636,37 @@ begin;
 -- Admitting a model call: replay it, hold money for it on the model or a fallback, or refuse it.
 -- The gateway calls begin_model_call; holding is native (pg_devart/src/money/model_call.rs).
 
+-- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
+-- that used a retry, unless one of its requests was never answered: the provider or the gateway
+-- failed, or the call was refused. A request that the provider rejected as invalid does not count,
+-- since it may have been built from a response.
+create or replace function devart_private.last_suspect_attempt(p_task_id uuid, p_retry_count int)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(failed.attempt), 0) from (
+        select max(c.attempt) as attempt from devart.model_calls c
+        where c.task_id = p_task_id and c.retry_count < p_retry_count
+        group by c.retry_count) failed
+    where not exists (
+        select from devart.model_calls c
+        where c.task_id = p_task_id and c.attempt = failed.attempt
+          and c.outcome not in ('succeeded', 'disconnected')
+          and coalesce(c.status_code not in (400, 413, 422), true)
+          and not exists (
+              select from devart.model_calls again
+              where again.task_id = p_task_id and again.attempt = c.attempt
+                and again.request_digest = c.request_digest and again.outcome = 'succeeded'
+                and again.created_at > c.created_at))
+$$;
+
 -- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
--- received, unless the task has failed or ended since. Null if there is none.
+-- received, unless the task has ended since, or failed in a way that a response may have caused.
+-- Null if there is none.
 create or replace function devart_private.replay_model_call(p_call devart.model_calls)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_suspect int := devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count);
     v_original record;
     v_id uuid;
 begin
@@ -18622,7 +18674,8 @@ begin
     into v_original
     from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
     where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-      and c.attempt < p_call.attempt and c.retry_count = p_call.retry_count
+      and c.attempt > v_suspect and c.attempt < p_call.attempt
+      and c.retry_count <= p_call.retry_count
       and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
       and not exists (
           select from devart.model_calls r
@@ -18685,9 +18738,25 @@ set search_path = pg_catalog, pg_temp as $$
               and a.detail ->> 'service_id' = p_service_id::text))
 $$;
 
+create or replace function devart_private.record_unsent_call(
+    p_call devart.model_calls, p_outcome devart.model_call_outcome, p_error text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart.model_calls (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, request_digest, outcome, cost_usd, error
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
+        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
+        p_call.request_digest, p_outcome, 0, p_error
+    )
+$$;
+
 -- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
--- for approval as with dispatch_task. p_has_unusable_fallback: a substitute has money that this
--- call cannot use, so the task must not resume because of it.
+-- for approval as with dispatch_task. A task's call to a deferred model is recorded too, for
+-- last_suspect_attempt. p_has_unusable_fallback: a substitute has money that this call cannot use,
+-- so the task must not resume because of it.
 create or replace function devart_private.refuse_model_call(
     p_call devart.model_calls, p_refusal jsonb, p_has_unusable_fallback boolean
 )
@@ -18697,11 +18766,16 @@ declare
     v_answer jsonb := p_refusal || '{"verdict": "refused"}';
 begin
     if v_answer ->> 'code' = 'service_deferred' then
-        return v_answer || (
+        v_answer := v_answer || (
             select jsonb_build_object(
                 'reason', coalesce(s.deferred_reason, 'the provider asked to wait'),
                 'retry_after', ceil(extract(epoch from s.deferred_until - clock_timestamp())))
             from devart.service_registry s where s.id = p_call.service_id);
+        if p_call.task_id is not null then
+            perform devart_private.record_unsent_call(
+                p_call, 'provider_error', 'the model is deferred: ' || (v_answer ->> 'reason'));
+        end if;
+        return v_answer;
     elsif v_answer ->> 'code' not in ('budget_exceeded', 'service_suspended', 'too_much_held') then
         return v_answer;
     end if;
@@ -18711,14 +18785,7 @@ begin
             union all
             select b.id, b.budget_usd, b.period from devart.budgets b) l
         where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
-    insert into devart.model_calls (
-        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, cost_usd, error
-    ) values (
-        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
-        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed, 'refused', 0,
-        v_answer ->> 'reason'
-    );
+    perform devart_private.record_unsent_call(p_call, 'refused', v_answer ->> 'reason');
     if p_call.task_id is null then
         return v_answer;
     end if;
@@ -18749,6 +18816,9 @@ create or replace function devart_private.begin_model_call(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
+    -- A call waits for open holds rather than let them lower its cap below this.
+    v_ample_output constant int := 8192;
+    v_least int;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model record;
@@ -18792,10 +18862,19 @@ begin
         if (p_kinds -> v_model.provider) is distinct from v_kind then
             v_has_unusable_fallback := true;
         elsif v_model.id <> all (p_failed) then
-            v_answer := devart_private.reserve_model_call(
-                v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
-                p_input_unit, p_input_tokens, p_least_output,
-                least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+            v_least := greatest(p_least_output, case when p_may_wait then v_ample_output end);
+            loop
+                v_answer := devart_private.reserve_model_call(
+                    v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
+                    p_input_unit, p_input_tokens, v_least,
+                    least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+                exit when (v_answer ->> 'admitted')::boolean or v_least = p_least_output;
+                if v_answer ->> 'code' = 'budget_exceeded'
+                    and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
+                    return '{"verdict": "wait_for_holds"}';
+                end if;
+                v_least := p_least_output;
+            end loop;
             exit when (v_answer ->> 'admitted')::boolean;
             if p_may_wait and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
                 return '{"verdict": "wait_for_holds"}';
@@ -20862,7 +20941,8 @@ begin
         where w.id = devart_private.newest_workflow(new.workflow);
         if not found then
             perform devart_private.refuse_argument(
-                'workflow', format('names no active workflow: %s', left(new.workflow, 200)));
+                'workflow',
+                format('does not exist or is not active: %s', left(new.workflow, 200)));
         end if;
         if tg_op = 'INSERT' or not old.is_active then
             new.active_since := now();
@@ -22973,6 +23053,8 @@ set search_path = pg_catalog, pg_temp as $$
             union
             select r.user_id from devart.user_roles r
             where r.role <= 'supervisor'
+              -- `devart token` and the demo create this account. No user signs in with it.
+              and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')
               and not exists (
                   select from devart.approval_delegations d
                   where d.approval_id = p_approval.id and d.delegator = r.user_id)
