@@ -179,15 +179,15 @@ mod tests {
             ("hunter2", "has 7 bytes"),
             (
                 "super-secret-jwt-token-with-at-least-32-characters-long",
-                "manuals",
+                "well-known",
             ),
             (
                 "your-super-secret-jwt-token-with-at-least-32-characters-long",
-                "manuals",
+                "well-known",
             ),
-            ("reallyreallyreallyreallyverysafe", "manuals"),
-            ("a-string-secret-at-least-256-bits-long", "manuals"),
-            ("CHANGE_ME_CHANGE_ME_CHANGE_ME_CHANGE_ME", "manuals"),
+            ("reallyreallyreallyreallyverysafe", "well-known"),
+            ("a-string-secret-at-least-256-bits-long", "well-known"),
+            ("CHANGE_ME_CHANGE_ME_CHANGE_ME_CHANGE_ME", "well-known"),
             (&*"x".repeat(64), "repeats"),
             ("12345678901234567890123456789012", "repeats"),
         ] {
@@ -242,7 +242,7 @@ mod tests {
             ("me:x@", "has 1 bytes"),
             ("guest:guest@", "has 5 bytes"),
             ("me:%21%21%21@", "has 3 bytes"),
-            ("me:Password@", "manuals"),
+            ("me:Password@", "well-known"),
             ("operator:operator@", "user's name"),
             ("me:abcdabcd@", "repeats"),
         ] {
