@@ -77,5 +77,5 @@ bench: devart
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
-	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 10 minutes on 2 cores."
+	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 13 minutes on 2 cores."
 	cargo build --release --locked --bin devart
