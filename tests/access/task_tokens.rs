@@ -66,6 +66,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.extend_lease('{own}', '{token}')",
     "select devart.release_task('{own}', '{token}')",
     "select devart.decline_task('{own}', '{token}', 'e')",
+    "select devart.append_task_logs('{own}', '{token}', array['line'])",
     "select devart.complete_task('{own}', '{token}')",
     "select devart.complete_tasks(array['{own}']::uuid[], array['{token}']::uuid[])",
     "select devart.report_task_failure('{own}', '{token}', 'e')",

@@ -44,7 +44,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.service_status devart.service_usage devart.service_windows
          devart.spending_forecast devart.stops devart.stuck devart.system_settings
          devart.task_cost_summary devart.task_dependencies devart.task_events devart.task_flags
-         devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
+         devart.task_logs devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
          devart.usage_hours devart.user_roles devart.workflow_run_progress
          devart.workflow_runs devart.workflows",
         "is the API, and no secret; who has no role is shown no row by its policies",

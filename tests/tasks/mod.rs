@@ -17,6 +17,7 @@ mod lane_limits;
 mod lease;
 mod limits;
 mod lists;
+mod logs;
 mod maintenance;
 mod messages;
 mod outside_work;

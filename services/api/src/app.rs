@@ -58,6 +58,8 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::boards::router())
         .merge(routes::claims::router())
         .merge(routes::steps::router())
+        .merge(routes::task_logs::router())
+        .merge(routes::task_tokens::router())
         .merge(routes::agents::router())
         .merge(routes::sandboxes::router())
         .merge(routes::service_accounts::router())
@@ -156,6 +158,8 @@ mod tests {
             ("/api/tasks", "get post"),
             ("/api/tasks/{id}", "get put delete"),
             ("/api/tasks/{id}/events", "get"),
+            ("/api/tasks/{id}/logs", "get post"),
+            ("/api/tasks/{id}/token", "post"),
             ("/api/tasks/{id}/timeline", "get"),
             ("/api/tasks/{id}/children", "get"),
             ("/api/tasks/{id}/messages", "get"),

@@ -12,6 +12,9 @@ comment on function devart.complete_step_json is
 comment on function devart.fail_step is
     'Records a step''s error. The step can run again; one with the effect once needs approval '
     'first.';
+comment on function devart.append_task_logs is
+    'Appends up to 1,000 lines to a task''s log. A task keeps 50,000 lines and 8 MiB; at that '
+    'limit a last line marks the cut, and later lines are dropped.';
 comment on function devart.confirm_step is
     'Confirms that an interrupted once step did happen, so that its task continues with this '
     'result. For supervisors.';

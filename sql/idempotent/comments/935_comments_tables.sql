@@ -80,6 +80,8 @@ comment on table devart.task_events is
     'The append-only history of task status changes, partitioned by month.';
 comment on table devart.task_flags is
     'Tasks flagged for unusual cost, with the statistics behind the flag.';
+comment on table devart.task_logs is
+    'The log lines of tasks, in the order of seq. They are deleted with their task.';
 comment on table devart.task_steps is
     'Saved steps and the outcomes of waits.';
 comment on table devart.task_templates is

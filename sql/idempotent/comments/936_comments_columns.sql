@@ -100,6 +100,10 @@ comment on column devart.task_templates.position is
     'Its place in dependency order.';
 comment on column devart.task_waits.agent_id is
     'The agent whose max_tasks_waiting_per_agent this wait counts toward.';
+comment on column devart.task_logs.total_bytes is
+    'The size of the task''s messages up to and including this one.';
+comment on column devart.task_logs.truncated is
+    'Whether this is the last line of a full log, which marks the cut.';
 comment on column devart.tasks.item_index is
     'For a for_each task, its index in the list, from 0.';
 comment on column devart.tasks.lease_token is

@@ -124,6 +124,12 @@ create policy task_waits_read on devart.task_waits for select to authenticated
 create policy events_read on devart.events for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
+-- task_logs: appended by append_task_logs only
+create policy task_logs_read on devart.task_logs for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy task_logs_read_own on devart.task_logs for select to devart_agent
+    using (devart.is_my_task(task_id));
+
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated
     using ((select devart.get_my_role()) is not null);

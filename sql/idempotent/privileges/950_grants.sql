@@ -326,6 +326,12 @@ grant execute on function
     devart_private.readiness(text[])
     to devart_realtime;
 
+-- Task logs, and task tokens that last as long as their lease
+grant select on devart.task_logs to authenticated, devart_agent;
+grant execute on function devart.append_task_logs to devart_agent;
+grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
+    to authenticator;
+
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_calls to authenticated, devart_agent;

@@ -43,6 +43,8 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart_private.authenticate_password_hash('new@example.org') a"),
     ("authenticator", "select devart_private.repeated_completion('{}', '{message}')"),
     ("authenticator", "select devart_private.attempt_under('{agent}', '{message}', '{token}')"),
+    ("authenticator", "select devart_private.authenticate_task_token('{message}', 'k',
+        (select devart_private.issue_task_token('{agent}', 'k', '{message}', '{token}')))"),
     ("authenticator", "select devart_private.refresh_session('\\x02', '\\x03', '\\x04')"),
     ("authenticator", "select devart_private.signed_in_user(a.user_id, null),
             devart_private.end_sessions(a.user_id, null, 'global')
@@ -308,6 +310,7 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
+    ("devart_agent", "select devart.append_task_logs('{message}', '{token}', array['line'])"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')

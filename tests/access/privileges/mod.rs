@@ -88,6 +88,9 @@ impl World {
              from devart.knowledge_base where embedding is not null;
              select devart.begin_step(id, devart_private.unseal_lease_token(lease_token), 'saved')
              from devart.tasks where title = 'own';
+             select devart.append_task_logs(
+                 id, devart_private.unseal_lease_token(lease_token), array['line'])
+             from devart.tasks where title = 'own';
              -- Begun by an attempt before: no task waits while a step of this one runs.
              update devart.task_steps set attempt = 0;
              insert into devart.task_steps (task_id, key, effect, status, attempt)
@@ -447,6 +450,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "authenticate_agent_key",
         "authenticate_password_hash",
         "authenticate_service_key",
+        "authenticate_task_token",
         "begin_idempotent",
         "begin_step_as",
         "begin_step_json_as",
@@ -468,6 +472,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "finish_idempotent",
         "is_passed_over",
         "is_ready",
+        "issue_task_token",
         "leave_for_github",
         "maintain",
         "mark_dispatched_as",

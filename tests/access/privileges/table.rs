@@ -46,6 +46,15 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.task_steps where task_id = '{own}'",
         "-++++--+++-",
     ),
+    (
+        "read: select from devart.task_logs where task_id = '{own}'",
+        "-++++--+++-",
+    ),
+    (
+        "select devart.append_task_logs('{own}', '{token}', array['line'])",
+        "----+--+---",
+    ),
+    ("delete from devart.task_logs", "-----------"),
     ("read: select from devart.task_waits", "-+++----++-"),
     ("read: select from devart.events", "-+++----++-"),
     ("read: select from devart.stuck", "-+++----++-"),

@@ -251,6 +251,19 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}", "error": "e"}"#,
         "----+--+---",
     ),
+    ("GET", "/api/tasks/{own}/logs", "", "-++++--+++-"),
+    (
+        "POST",
+        "/api/tasks/{own}/logs",
+        r#"{"lease_token": "{token}", "lines": [{"message": "m"}]}"#,
+        "----+--+---",
+    ),
+    (
+        "POST",
+        "/api/tasks/{own}/token",
+        r#"{"lease_token": "{token}"}"#,
+        "-----------",
+    ),
     ("GET", "/api/tasks/{own}/steps", "", "-++++--+++-"),
     (
         "POST",

@@ -271,6 +271,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         &[
             "add_knowledge",
             "agent_heartbeat",
+            "append_task_logs",
             "charge_service",
             "create_service_account",
             "create_telegram_link_code",

@@ -91,6 +91,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("find_tasks.event", "'created'"),
     ("short_id", "right(<own.id>::text, 8)"),
     ("fail_step.key", "'saved'"),
+    ("append_task_logs.messages", "array['line']"),
+    ("append_task_logs.levels", "array['info']"),
     ("effect", "'once'"),
     // agents and accounts
     ("agent_id", "<agent.id>"),

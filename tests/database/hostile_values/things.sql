@@ -21,6 +21,8 @@ update devart.tasks t set status = 'FAILED', finished_at = now() where t.title l
 -- What the agent has in hand
 select devart.begin_step(t.id, devart_private.unseal_lease_token(t.lease_token), 'saved')
 from devart.tasks t where t.status = 'IN_PROGRESS';
+select devart.append_task_logs(t.id, devart_private.unseal_lease_token(t.lease_token), '{line}')
+from devart.tasks t where t.status = 'IN_PROGRESS';
 insert into devart.task_steps (task_id, key, effect, status, attempt)
 select t.id, 'asked', 'once', 'ASKED', t.attempt
 from devart.tasks t where t.status = 'IN_PROGRESS';

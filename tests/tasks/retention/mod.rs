@@ -76,6 +76,7 @@ async fn what_nobody_needs_any_more_goes_with_all_that_tells_of_it() -> Result<(
     for (table, column) in [
         ("task_events", "task_id"),
         ("task_steps", "task_id"),
+        ("task_logs", "task_id"),
         ("approvals", "subject_id"),
     ] {
         let theirs = format!("devart.{table} r join devart.tasks t on t.id = r.{column}");

@@ -69,6 +69,8 @@ from (values
 insert into devart.task_dependencies (task_id, depends_on)
 values (pg_temp.id(15), pg_temp.id(14)), (pg_temp.id(15), pg_temp.id(4)),
        (pg_temp.id(17), pg_temp.id(16));
+insert into devart.task_logs (task_id, seq, attempt, level, message, total_bytes)
+select t.id, 1, 1, 'info', 'line', 4 from devart.tasks t;
 insert into devart.task_steps (task_id, key, effect, status, attempt)
 select t.id, 'step', 'pure', 'DONE', 1 from devart.tasks t;
 insert into devart.approvals (subject, subject_id, digest, status)

@@ -4887,6 +4887,72 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/logs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Read a task's log */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description Only lines with a greater `seq`. */
+                    after?: number;
+                    limit?: number;
+                };
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskLog"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Append to a task's log */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewLogLines"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["AppendedLogLines"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/messages": {
         parameters: {
             query?: never;
@@ -5554,6 +5620,47 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/token": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Get a token for a whole attempt */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["TaskTokenRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskToken"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -6865,6 +6972,16 @@ export interface components {
             /** @description What it says, by its kind. */
             payload: unknown;
         };
+        /** @description The outcome of appending lines. */
+        AppendedLogLines: {
+            /**
+             * Format: int32
+             * @description How many of the lines were stored.
+             */
+            accepted: number;
+            /** @description The log is full: further lines are dropped. */
+            truncated: boolean;
+        };
         /**
          * @description The role of a user or a service account.
          * @enum {string}
@@ -8033,6 +8150,25 @@ export interface components {
              */
             type: "recovery" | "invite" | "signup" | "email_change";
         };
+        /**
+         * @description The severity of a log line.
+         * @enum {string}
+         */
+        LogLevel: "debug" | "info" | "warning" | "error";
+        /** @description A line of a task's log. */
+        LogLine: {
+            /** Format: int32 */
+            attempt: number;
+            level: components["schemas"]["LogLevel"];
+            /** @description When the server received it. */
+            logged_at: components["schemas"]["Timestamp"];
+            message: string;
+            /**
+             * Format: int32
+             * @description Its position in the log, from 1.
+             */
+            seq: number;
+        };
         /** @description The caller. */
         Me: {
             email: string | null;
@@ -8359,6 +8495,18 @@ export interface components {
             /** @description 1 to 500 characters. */
             title: string;
             trust?: components["schemas"]["Trust"];
+        };
+        /** @description A line to append. */
+        NewLogLine: {
+            level?: components["schemas"]["LogLevel"];
+            /** @description Cut at 8,192 characters. */
+            message: string;
+        };
+        /** @description Lines to append to a task's log. */
+        NewLogLines: {
+            /** Format: uuid */
+            lease_token: string;
+            lines: components["schemas"]["NewLogLine"][];
         };
         /**
          * @description A model to add or change. Prices are US dollars per million tokens. Omitted fields are
@@ -10986,6 +11134,13 @@ export interface components {
             items: components["schemas"]["TaskEvent"][];
             next_cursor: string | null;
         };
+        /** @description A part of a task's log. */
+        TaskLog: {
+            /** @description Oldest first. */
+            items: components["schemas"]["LogLine"][];
+            /** @description The log is full, and its last line says so. */
+            truncated: boolean;
+        };
         /** @description Notifications that devart sent about a task. */
         TaskMessage: {
             at: components["schemas"]["Timestamp"];
@@ -11044,6 +11199,16 @@ export interface components {
          * @enum {string}
          */
         TaskStatus: "BLOCKED" | "AWAITING_APPROVAL" | "SCHEDULED" | "TODO" | "IN_PROGRESS" | "WAITING" | "DONE" | "SKIPPED" | "FAILED" | "CANCELLED";
+        /** @description A token for one attempt at a task. */
+        TaskToken: {
+            /** @description Send it as `Authorization: Bearer`, to the API or to `/mcp`. */
+            token: string;
+        };
+        /** @description The lease to get a token for. */
+        TaskTokenRequest: {
+            /** Format: uuid */
+            lease_token: string;
+        };
         /** @description A task template. */
         Template: {
             compensate_with?: string | null;

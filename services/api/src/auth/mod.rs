@@ -2,6 +2,7 @@
 
 pub mod session;
 mod signed_in;
+pub mod task_token;
 
 pub use session::Session;
 pub use signed_in::SignedIn;

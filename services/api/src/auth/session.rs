@@ -9,6 +9,7 @@ use devart_kit::db::{self, Caller, Role, Transaction};
 use serde_json::json;
 use sqlx::PgPool;
 
+use super::task_token::{self, LeaseBoundToken};
 use crate::data;
 use crate::error::{ApiError, ApiResult};
 use crate::state::AppState;
@@ -183,6 +184,9 @@ async fn by_service_key(key: &str, state: &AppState) -> ApiResult<Session> {
 }
 
 async fn by_token(token: &str, state: &AppState) -> ApiResult<Session> {
+    if token.split('_').next() == Some(task_token::PREFIX) {
+        return by_task_token(token, state).await;
+    }
     let (identity, caller) = state.tokens.verify(token).await?;
     let pool = match &identity {
         Identity::Agent { .. } | Identity::AgentOnTask { .. } => &state.pools.agents,
@@ -192,6 +196,32 @@ async fn by_token(token: &str, state: &AppState) -> ApiResult<Session> {
         pool: pool.clone(),
         identity,
         caller,
+        key: None,
+        turns: Vec::new(),
+    })
+}
+
+/// The database sees the claims of a signed task token, and checks the key and the agent by them.
+async fn by_task_token(token: &str, state: &AppState) -> ApiResult<Session> {
+    let LeaseBoundToken {
+        task_id,
+        key_id,
+        secret,
+    } = LeaseBoundToken::parse(token)?;
+    let pool = &state.pools.agents;
+    let lease = data::task_tokens::authenticate(pool, task_id, &key_id, &secret).await?;
+    let lease = lease.ok_or_else(|| {
+        ApiError::unauthenticated("this task token is unknown, or its lease has ended")
+    })?;
+    let (id, role) = (lease.agent_id, Role::DevartAgent);
+    let claims = json!({
+        "sub": id, "role": role.as_str(), "aud": AUDIENCE, "key_id": key_id, "task_id": task_id,
+        "attempt": lease.attempt, "lease_token": lease.lease_token,
+    });
+    Ok(Session {
+        identity: Identity::AgentOnTask { id, task_id },
+        caller: Caller::new(role, &claims),
+        pool: pool.clone(),
         key: None,
         turns: Vec::new(),
     })

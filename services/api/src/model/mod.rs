@@ -42,6 +42,8 @@ pub mod short_id;
 pub mod step;
 pub mod stop;
 pub mod task;
+pub mod task_log;
+pub mod task_token;
 pub mod telegram;
 mod validate;
 pub mod workflow;

@@ -35,6 +35,8 @@ pub mod settings;
 pub mod short_ids;
 pub mod steps;
 pub mod stops;
+pub mod task_logs;
+pub mod task_tokens;
 pub mod tasks;
 pub mod telegram;
 pub mod webhooks;
