@@ -1,0 +1,32 @@
+import js from "@eslint/js";
+import ts from "typescript-eslint";
+
+export default ts.config(
+  { ignores: ["**/dist", "src/schema.ts"] },
+  js.configs.recommended,
+  {
+    files: ["**/*.ts"],
+    extends: ts.configs.strictTypeChecked,
+    languageOptions: {
+      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
+    },
+    rules: {
+      "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }],
+      "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
+    },
+  },
+  {
+    files: ["**/*.mjs"],
+    languageOptions: {
+      globals: { console: false, fetch: false, process: false, Response: false, URL: false },
+    },
+  },
+  {
+    files: ["src/**"],
+    rules: {
+      "no-restricted-imports": ["error", {
+        patterns: [{ regex: "^[^.]", message: "The SDK needs only fetch and other web APIs." }],
+      }],
+    },
+  },
+);

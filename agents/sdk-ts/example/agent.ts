@@ -1,0 +1,21 @@
+// Answers a task's question: outlines the answer, then writes it. Neither call is paid for twice.
+import { Agent } from "devart";
+import OpenAI from "openai";
+
+const model = process.env.DEVART_MODEL ?? "mock";
+
+await new Agent().run<{ question?: string }>(async (task) => {
+  const openai = new OpenAI(await task.gateway());
+  const ask = async (content: string): Promise<string> => {
+    const reply = await openai.chat.completions.create(
+      { model, messages: [{ role: "user", content }] },
+      { signal: task.signal },
+    );
+    return reply.choices[0]?.message.content ?? "";
+  };
+
+  const question = task.payload.question ?? task.title;
+  const outline = await task.step("outline", () => ask(`Outline an answer to: ${question}`));
+  task.log.info(`The outline has ${outline.length} characters.`);
+  return { answer: await ask(`Answer "${question}" with this outline:\n${outline}`) };
+});

@@ -1,0 +1,56 @@
+import { causes } from "./errors.js";
+import { variable } from "./runtime.js";
+import type { Api } from "./schema.js";
+
+/** Options for `new OpenAI(...)` and `new Anthropic(...)`. */
+export interface GatewayOptions {
+  baseURL: string;
+  apiKey: string;
+}
+
+/** An error of the gateway itself, as opposed to a provider's error that it passed on. */
+export interface GatewayRefusal {
+  code: string;
+  /** Whether the task is no longer this agent's, for example because it waits for budget. */
+  endedLease: boolean;
+  retryAfterSeconds: number | undefined;
+}
+
+export function gatewayOptions(access: Api["GatewayAccess"]): GatewayOptions {
+  const override = variable("DEVART_GATEWAY_URL")?.replace(/(\/v1)?\/*$/, "/v1");
+  return { baseURL: override ?? access.base_url, apiKey: access.api_key };
+}
+
+/** Returns the gateway's refusal behind a model client's error, which may be wrapped. */
+export function gatewayRefusal(error: unknown): GatewayRefusal | undefined {
+  const refusals = causes(error).flatMap((cause) => {
+    const code = header(cause, "x-devart-error");
+    if (!code) return [];
+    const endedLease = code === "lease_ended" || !!header(cause, "x-devart-task-status");
+    const retryAfterSeconds = Number(header(cause, "retry-after")) || undefined;
+    return [{ code, endedLease, retryAfterSeconds }];
+  });
+  return refusals.find((refusal) => refusal.endedLease) ?? refusals[0];
+}
+
+/**
+ * Returns whether a model client reports a wrong key, model or request. The errors of `openai` and
+ * `@anthropic-ai/sdk` have both `status` and `error`; those of plain HTTP clients do not count.
+ */
+export function isPermanentModelError(error: unknown): boolean {
+  if (gatewayRefusal(error)?.code === "provider_not_configured") return true;
+  if (!(error instanceof Error && "error" in error && "status" in error)) return false;
+  return [400, 401, 403, 404, 413, 422].includes(Number(error.status));
+}
+
+/** Reads a response header from an error, where clients keep them as `Headers` or as an object. */
+function header(error: object, name: string): string | undefined {
+  const fields = error as { headers?: unknown; responseHeaders?: unknown };
+  const headers = fields.headers ?? fields.responseHeaders;
+  if (typeof headers !== "object" || headers === null) return undefined;
+  const value =
+    "get" in headers && typeof headers.get === "function"
+      ? (headers as Headers).get(name)
+      : (headers as Record<string, unknown>)[name];
+  return typeof value === "string" ? value : undefined;
+}

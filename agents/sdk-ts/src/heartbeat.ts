@@ -1,0 +1,76 @@
+import { hasStatus, isLeaseGone } from "./errors.js";
+import type { Lease } from "./lease.js";
+import { type Logger, sleep } from "./runtime.js";
+import type { Api } from "./schema.js";
+import type { Transport } from "./transport.js";
+
+const BEATS_PER_LEASE = 4;
+const TICK_SECONDS = 0.25;
+// A late heartbeat is worth less than the next one.
+const ONE_ATTEMPT = { timeoutSeconds: 10, retrySeconds: 0 };
+
+/** Extends the leases of this process, and learns of lost leases, stops and deactivation. */
+export class Heartbeat {
+  /** The seconds between heartbeats that each lease needs. */
+  readonly #leases = new Map<Lease, number>();
+
+  /** @param onStop called when the agent is deactivated, or with the error if its key is revoked. */
+  constructor(
+    private readonly api: Transport,
+    private readonly intervalSeconds: number,
+    private readonly logger: Logger,
+    private readonly onStop: (error?: Error) => void,
+  ) {}
+
+  add(lease: Lease): void {
+    const seconds = (Date.parse(lease.task.lease_expires_at) - Date.now()) / 1000;
+    this.#leases.set(lease, Math.max(seconds / BEATS_PER_LEASE, 1));
+    lease.signal.addEventListener("abort", () => this.#leases.delete(lease));
+  }
+
+  async run(until: AbortSignal): Promise<void> {
+    let last = -Infinity;
+    while (!until.aborted) {
+      // Computed at each tick, since a task with a short lease may have been claimed.
+      if (performance.now() - last >= this.#interval() * 1000) {
+        last = performance.now();
+        await this.beat().catch((error: unknown) => {
+          if (hasStatus(error, 401)) this.onStop(error);
+          else this.logger.warn(`heartbeat failed: ${String(error)}`);
+        });
+      }
+      await sleep(TICK_SECONDS, until);
+    }
+  }
+
+  async beat(): Promise<void> {
+    const leases = [...this.#leases.keys()];
+    // Naming the leases lets those of a crashed process with the same key expire.
+    const lease_tokens = leases.map((lease) => lease.task.lease_token);
+    const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens } };
+    const path = "/api/agents/heartbeat";
+    const response = await this.api.request<Api["HeartbeatAnswer"]>("PUT", path, body, ONE_ATTEMPT);
+    for (const lease of leases) {
+      const stop = response.stops?.find(({ task_id }) => !task_id || task_id === lease.task.task_id);
+      lease.stopReason = stop && (stop.reason ?? `stopped (${stop.scope})`);
+    }
+    if (response.stop) this.onStop();
+    if (response.leases_extended < leases.length) {
+      await Promise.all(leases.map((lease) => this.#endIfLost(lease)));
+    }
+  }
+
+  #interval(): number {
+    return Math.min(this.intervalSeconds, ...this.#leases.values());
+  }
+
+  async #endIfLost(lease: Lease): Promise<void> {
+    // An extension can also shorten a lease, which must outlast the next heartbeats.
+    const seconds = Math.max(60, Math.ceil(BEATS_PER_LEASE * this.#interval()));
+    try {
+      await lease.send("extend-lease", { seconds }, ONE_ATTEMPT);
+    } catch (error) {
+      if (isLeaseGone(error)) lease.end(error);
+    }
+  }
+}

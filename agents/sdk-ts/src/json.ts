@@ -1,0 +1,46 @@
+import { causes } from "./errors.js";
+
+const MAX_ERROR_CHARACTERS = 4000;
+
+/** Escapes NUL and lone surrogates, which Postgres cannot store. */
+export function storable(text: string): string {
+  return text
+    .replaceAll("\0", "\\x00")
+    .replace(/\p{Surrogate}/gu, (half) => `\\u${half.charCodeAt(0).toString(16)}`);
+}
+
+/** Like `JSON.stringify`, but throws for values whose content it would silently drop. */
+export function encode(value: unknown, mapString = (text: string): string => text): string {
+  return JSON.stringify(value ?? null, (key, item: unknown) => {
+    const kind = unsupported(item, key === "");
+    if (kind) throw new TypeError(`${kind}${key && ` at "${key}"`} is not JSON serializable`);
+    return typeof item === "string" ? mapString(item) : item;
+  });
+}
+
+function unsupported(item: unknown, isRoot: boolean): string | undefined {
+  if (typeof item === "number" && !Number.isFinite(item)) return String(item);
+  if (isRoot && ["function", "symbol"].includes(typeof item)) return `a ${typeof item}`;
+  const kind = [Map, Set, Promise, Response].find((type) => item instanceof type);
+  return kind && `a ${kind.name}`;
+}
+
+/** Returns an error with its stack and causes, as text that the API accepts. */
+export function describe(error: unknown): string {
+  const parts = causes(error).map((cause) => {
+    if (cause instanceof Error) return cause.stack ?? String(cause);
+    try {
+      return JSON.stringify(cause);
+    } catch {
+      return "an object that is not JSON serializable";
+    }
+  });
+  const text = parts.join("\nCaused by: ") || String(error) || "an empty error";
+  return storable(text.slice(0, MAX_ERROR_CHARACTERS));
+}
+
+/** Returns the SHA-256 of a text in hexadecimal. */
+export async function sha256(text: string): Promise<string> {
+  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text));
+  return Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}

@@ -1,0 +1,56 @@
+import { ApiError, StepRefused, TaskWaits } from "./errors.js";
+import type { Logger } from "./runtime.js";
+import type { Api } from "./schema.js";
+import { LogBuffer } from "./task-log.js";
+import type { RequestOptions, Transport } from "./transport.js";
+
+/** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
+export class Lease {
+  readonly logs: LogBuffer;
+  /** The reason of a stop or pause that applies to the task. */
+  stopReason: string | undefined;
+  readonly #ended = new AbortController();
+  /** Aborts when the task is no longer this agent's. */
+  readonly signal: AbortSignal = this.#ended.signal;
+
+  constructor(
+    readonly api: Transport,
+    readonly task: Api["ClaimedTask"],
+    logger: Logger,
+  ) {
+    this.logs = new LogBuffer(this, logger);
+  }
+
+  end(reason: Error): void {
+    this.#ended.abort(reason);
+  }
+
+  /** Sends a request with the lease token to one of the task's routes. */
+  async send<T>(action: string, body: object, options?: RequestOptions): Promise<T> {
+    this.signal.throwIfAborted();
+    const { task_id, lease_token } = this.task;
+    const method = action === "status" ? "PUT" : "POST";
+    const path = `/api/tasks/${task_id}/${action}`;
+    return this.api.request<T>(method, path, { ...body, lease_token }, options);
+  }
+
+  /** Runs a request that may make the task wait. Logs go first, since they need the lease. */
+  async mayWait<T>(request: () => Promise<T>): Promise<T> {
+    await this.logs.flush();
+    this.signal.throwIfAborted();
+    try {
+      return await request();
+    } catch (error) {
+      // The task tried to wait inside a step, and so would every retry.
+      const isInStep = error instanceof ApiError && error.code === "wrong_state";
+      throw isInStep ? new StepRefused(error.message) : error;
+    }
+  }
+
+  /** Ends the handler of a task that now waits. */
+  leave(waitsFor: string): never {
+    const waits = new TaskWaits(`task ${this.task.task_id} waits for ${waitsFor}`);
+    this.end(waits);
+    throw waits;
+  }
+}

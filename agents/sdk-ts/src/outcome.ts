@@ -1,0 +1,81 @@
+// Turns a handler's result or error into the request that ends its attempt, and delivers it.
+import {
+  ApiError,
+  hasStatus,
+  isLeaseGone,
+  TaskDeclined,
+  TaskFailed,
+  TaskStopped,
+} from "./errors.js";
+import { gatewayRefusal, isPermanentModelError } from "./gateway.js";
+import { describe } from "./json.js";
+import type { Lease } from "./lease.js";
+import { backoff, type Logger, sleep } from "./runtime.js";
+import type { Api } from "./schema.js";
+
+export type Outcome =
+  | { action: "status"; body: Omit<Api["StatusChange"], "lease_token"> }
+  | { action: "report-failure"; body: Omit<Api["FailureReport"], "lease_token"> }
+  | { action: "decline"; body: Omit<Api["TaskRefusal"], "lease_token"> }
+  | { action: "release"; body: Record<string, never> };
+
+const YEAR_SECONDS = 365 * 86_400;
+
+/** Returns how an error ends the attempt, or undefined if the gateway has already ended it. */
+export function outcomeOfError(error: unknown): Outcome | undefined {
+  const refusal = gatewayRefusal(error);
+  if (refusal?.endedLease) return undefined;
+  if (error instanceof TaskStopped || refusal?.code === "stopped" || refusal?.code === "paused") {
+    return { action: "release", body: {} };
+  }
+  if (error instanceof TaskDeclined) {
+    return { action: "decline", body: { error: describe(error.message) } };
+  }
+  if (error instanceof ApiError && error.code === "too_many") {
+    return { action: "decline", body: { error: describe(error.message), for_now: true } };
+  }
+  if (error instanceof TaskFailed) {
+    return failure(error.message, error.retryable, error.retryAfterSeconds);
+  }
+  const isPermanent = hasStatus(error, 400, 404, 413, 414, 422) || isPermanentModelError(error);
+  return failure(error, !isPermanent, refusal?.retryAfterSeconds);
+}
+
+function failure(error: unknown, retryable: boolean, delay?: number): Outcome {
+  const retry_after_seconds = delay && delay > 0 ? Math.min(Math.ceil(delay), YEAR_SECONDS) : null;
+  const body = { error: describe(error), retryable, retry_after_seconds };
+  return { action: "report-failure", body };
+}
+
+/** Reports an outcome. A result that cannot be stored fails the task permanently. */
+export async function report(lease: Lease, outcome: Outcome, logger: Logger): Promise<void> {
+  try {
+    await deliver(lease, outcome, logger);
+  } catch (error) {
+    if (outcome.action !== "status" || hasStatus(error, 401)) throw error;
+    const message = `the handler's result was not accepted: ${String(error)}`;
+    logger.warn(`task ${lease.task.task_id} failed: ${message}`);
+    await deliver(lease, failure(message, false), logger);
+  }
+}
+
+/** Retries until the API has the outcome or the lease has ended. */
+async function deliver(lease: Lease, { action, body }: Outcome, logger: Logger): Promise<void> {
+  const { task_id, lease_token } = lease.task;
+  // Completing twice is accepted. The other outcomes need a key to find their first response.
+  const idempotencyKey = action === "status" ? undefined : `${action}-${lease_token}`;
+  while (!lease.signal.aborted) {
+    try {
+      await lease.send(action, body, { idempotencyKey });
+      return;
+    } catch (error) {
+      if (isLeaseGone(error)) {
+        logger.warn(`dropped the outcome of task ${task_id}: ${error.message}`);
+        return;
+      }
+      if (!(error instanceof ApiError && error.transient)) throw error;
+      logger.warn(`could not report the outcome of task ${task_id}, retrying: ${error.message}`);
+      await sleep(backoff(4), lease.signal);
+    }
+  }
+}

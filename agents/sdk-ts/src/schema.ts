@@ -1,0 +1,543 @@
+// Generated from the OpenAPI document by `npm run api-types`. Do not edit.
+export type Api = components["schemas"];
+export type paths = Record<string, never>;
+export type webhooks = Record<string, never>;
+export interface components {
+    schemas: {
+        /** @description Bytes in readable form: a string for text, otherwise an object with the bytes in base64. */
+        Action: components["schemas"]["Written"];
+        /**
+         * @description The kind of action that needs approval during a task.
+         * @enum {string}
+         */
+        ActionKind: "sandbox" | "publish" | "command";
+        /**
+         * @description What an agent is doing.
+         * @enum {string}
+         */
+        AgentStatus: "IDLE" | "BUSY" | "OFFLINE" | "DEACTIVATED";
+        /** @description Tells an agent which work not to start, and to interrupt as soon as it can. */
+        AgentStop: {
+            reason?: string | null;
+            scope: components["schemas"]["StopScope"];
+            /**
+             * Format: uuid
+             * @description The running task that it applies to; null means all of the agent's work.
+             */
+            task_id?: string | null;
+        };
+        /**
+         * @description The role of a user or a service account.
+         * @enum {string}
+         */
+        AppRole: "admin" | "supervisor" | "viewer";
+        /** @description A request for approval. */
+        Approval: {
+            action?: components["schemas"]["Action"] | null;
+            consumed_at?: components["schemas"]["Timestamp"] | null;
+            cost_usd?: components["schemas"]["Usd"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            decided_at?: components["schemas"]["Timestamp"] | null;
+            /**
+             * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
+             *     pending or once withdrawn.
+             */
+            decision?: string | null;
+            /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
+            detail?: unknown;
+            /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
+            digest: string;
+            /** @description The approvers; null means all supervisors. */
+            eligible_people?: string[] | null;
+            eligible_role?: components["schemas"]["AppRole"] | null;
+            expires_at?: components["schemas"]["Timestamp"] | null;
+            /**
+             * Format: uuid
+             * @description The standing grant that approved it automatically.
+             */
+            grant_id?: string | null;
+            /** Format: uuid */
+            id: string;
+            /** @description Whether a user approved their own request, as the setting `self_approval` allows. */
+            is_own_request: boolean;
+            /** @description The key that the agent used for the request. */
+            key?: string | null;
+            /** @description The comment on the decision. */
+            note?: string | null;
+            /** @description Expressions that must hold when the action is carried out. */
+            preconditions: string[];
+            /**
+             * Format: int32
+             * @description The number of approvals required.
+             */
+            quorum: number;
+            /** Format: uuid */
+            requested_by?: string | null;
+            status: components["schemas"]["ApprovalStatus"];
+            /**
+             * @description The subject: a task, budget or grant; a marketplace item to publish; a step that must not
+             *     run twice; or an agent's exact action (sandbox, publish or command).
+             */
+            subject: string;
+            /**
+             * Format: uuid
+             * @description The task that it is about, the grant, or the item.
+             */
+            subject_id: string;
+            /** @description A description of the action for approvers. */
+            summary?: string | null;
+            /** @description Whether the task or its agent's action may contain untrusted input. */
+            trust: components["schemas"]["Trust"];
+            usable_until?: components["schemas"]["Timestamp"] | null;
+        };
+        /**
+         * @description Where an approval stands.
+         * @enum {string}
+         */
+        ApprovalStatus: "PENDING" | "APPROVED" | "REJECTED" | "EXPIRED";
+        /** @description A claimed task. */
+        ClaimedTask: {
+            /** Format: int32 */
+            attempt: number;
+            description?: string | null;
+            /**
+             * Format: uuid
+             * @description The hold that reserves the task's estimated cost; settle or release it.
+             */
+            hold_id?: string | null;
+            /** @description Extended by every heartbeat. A task whose lease expired is given to another agent. */
+            lease_expires_at: components["schemas"]["Timestamp"];
+            /**
+             * Format: uuid
+             * @description Proves that the task is this agent's; needed to extend, complete or fail it.
+             */
+            lease_token: string;
+            payload: unknown;
+            priority: components["schemas"]["TaskPriority"];
+            /** Format: uuid */
+            service_id?: string | null;
+            /** Format: uuid */
+            task_id: string;
+            title: string;
+            /** @description The trace that the task belongs to (W3C Trace Context); work on it continues this trace. */
+            traceparent?: string | null;
+            /** @description Whether the task may contain untrusted input, such as a prompt injection. */
+            trust: components["schemas"]["Trust"];
+            /** Format: uuid */
+            workflow_run_id?: string | null;
+        };
+        /** @description The tasks an agent got. */
+        ClaimedTasks: {
+            items: components["schemas"]["ClaimedTask"][];
+        };
+        /** @description How many tasks an agent wants, and how long it waits for the first. */
+        ClaimRequest: {
+            /**
+             * Format: int32
+             * @default 1
+             */
+            max_tasks?: number;
+            /**
+             * Format: int64
+             * @description 0 returns immediately; otherwise the request waits for a task for up to this long.
+             * @default 0
+             */
+            wait_seconds?: number;
+        };
+        /** @description What an event did. */
+        EmittedEvent: {
+            /** @description False: there was one under this name and key, and this one changes nothing. */
+            first: boolean;
+            /**
+             * Format: int64
+             * @description How many tasks were woken.
+             */
+            woken: number;
+        };
+        /** @description A failed attempt. */
+        FailureReport: {
+            /**
+             * @description Why it failed. What cannot be stored is made visible: U+0000 becomes ␀, half of a surrogate
+             *     pair �. Cut at 10,000 characters.
+             */
+            error: string;
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description Minimum delay before the retry, at most a year; default: exponential backoff. If the agent
+             *     has reached its limit of waiting tasks, the delay is capped at the backoff.
+             */
+            retry_after_seconds?: number | null;
+            /**
+             * @description Whether another attempt may succeed.
+             * @default true
+             */
+            retryable?: boolean;
+        };
+        /** @description The arguments of an OpenAI or Anthropic client whose calls belong to a task. */
+        GatewayAccess: {
+            /** @description Valid until the lease ends, and only at the gateway. */
+            api_key: string;
+            base_url: string;
+        };
+        /** @description An agent's status report. */
+        Heartbeat: {
+            /**
+             * @description An object with anything worth showing, such as load or progress; at most 16 KiB besides its
+             *     `lease_tokens`.
+             */
+            detail?: Record<string, unknown> | null;
+        };
+        /** @description What an agent learns from its heartbeat. */
+        HeartbeatAnswer: {
+            /** Format: int64 */
+            active_task_count: number;
+            /** Format: int64 */
+            leases_extended: number;
+            /** @description RabbitMQ queues that announce tasks the agent can run. */
+            queues: string[];
+            status: components["schemas"]["AgentStatus"];
+            /** @description The agent is deactivated: it should finish its running tasks and exit. */
+            stop: boolean;
+            /** @description Stops and pauses that affect this agent. It receives no tasks that they cover. */
+            stops?: components["schemas"]["AgentStop"][];
+        };
+        /** @description Binary data. */
+        InBase64: {
+            base64: string;
+        };
+        /** @description An exact action that an agent asks for. */
+        NewApproval: {
+            /** @description The exact bytes to approve; at most 256 KiB. */
+            action: components["schemas"]["Action"];
+            cost_usd?: components["schemas"]["Usd"] | null;
+            eligible_people?: string[] | null;
+            eligible_role?: components["schemas"]["AppRole"] | null;
+            /**
+             * Format: int32
+             * @description Null: the setting `approval_expiry_seconds`.
+             */
+            expires_in_seconds?: number | null;
+            /**
+             * @description Distinguishes several requests of one task.
+             * @default approval
+             */
+            key?: string;
+            /** Format: uuid */
+            lease_token: string;
+            /** @default reject */
+            on_expiry?: components["schemas"]["OnExpiry"];
+            /** @description Expressions over `task`, `services` and `now` that must hold when it is carried out. */
+            preconditions?: string[];
+            /**
+             * Format: int32
+             * @description How many must approve; not fewer than the setting `approval_quorum`.
+             */
+            quorum?: number | null;
+            /** @default command */
+            subject?: components["schemas"]["ActionKind"];
+            /** @description A description of the action for approvers. */
+            summary?: string | null;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description Something that happened. */
+        NewEvent: {
+            /** @description The event's key. Only the first event with a given name and key takes effect. */
+            key?: string;
+            name: string;
+            /** @description Passed to the waiting tasks. */
+            payload?: unknown;
+        };
+        /** @description A task to create. */
+        NewTask: {
+            /** @description Tasks that must be DONE or SKIPPED first. */
+            depends_on?: string[];
+            /** @description At most 64 KiB. */
+            description?: string | null;
+            estimated_cost_usd?: components["schemas"]["Usd"] | null;
+            /**
+             * Format: int32
+             * @default 3
+             */
+            max_retries?: number;
+            /** @description A user must approve it before an agent may take it. */
+            needs_approval?: boolean;
+            /** Format: uuid */
+            parent_task_id?: string | null;
+            /**
+             * @description What the agent needs to know; at most 256 KiB.
+             *     It must be readable everywhere: nested at most 64 levels, no number of more than 400
+             *     characters without its exponent, no character U+0000.
+             */
+            payload?: unknown;
+            priority?: components["schemas"]["TaskPriority"] | null;
+            /** @description Only agents with all of these may take it. */
+            required_capabilities?: string[];
+            run_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            service_id?: string | null;
+            /**
+             * Format: int32
+             * @description An attempt that runs for longer is ended and counts as a failure, whatever its heartbeats
+             *     say.
+             */
+            timeout_seconds?: number | null;
+            title: string;
+            /**
+             * @description The trace that the task belongs to (W3C Trace Context); the header `traceparent` when left
+             *     out.
+             */
+            traceparent?: string | null;
+        };
+        /** @description What a task waits for: exactly one of `event`, `until` and `children`. */
+        NewWait: {
+            /** @description True: until none of the task's children is open. */
+            children?: boolean;
+            /** @description The name of an event. */
+            event?: string | null;
+            expires_at?: components["schemas"]["Timestamp"] | null;
+            /**
+             * Format: int32
+             * @description Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+             */
+            expires_in_seconds?: number | null;
+            /** @description With `event`: the event's key. */
+            key?: string | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description With `event`: the payload to use on timeout. */
+            otherwise?: unknown;
+            /**
+             * @description The wait's name among the task's steps, under which its outcome is kept. A task that waits for
+             *     the same several times gives each wait its own.
+             */
+            step?: string | null;
+            until?: components["schemas"]["Timestamp"] | null;
+        };
+        /**
+         * @description What happens if nobody decides in time. An expired request is never approved.
+         * @enum {string}
+         */
+        OnExpiry: "reject" | "cancel";
+        /**
+         * @description How a task ended.
+         * @enum {string}
+         */
+        Outcome: "DONE" | "FAILED";
+        /** @description A refused or failed request (RFC 9457). */
+        Problem: {
+            /**
+             * @description A stable, machine-readable code.
+             * @example invalid_argument
+             */
+            code: string;
+            /**
+             * @description A human-readable explanation.
+             * @example title must be 1 to 500 characters long
+             */
+            detail: string;
+            /**
+             * @description The request field that caused the error, if there is one.
+             * @example title
+             */
+            field?: string | null;
+            /**
+             * Format: int32
+             * @example 422
+             */
+            status: number;
+            /** @example Unprocessable Entity */
+            title: string;
+            /** @example about:blank */
+            type: string;
+        };
+        /** @description The end of a task. */
+        StatusChange: {
+            /**
+             * @description With FAILED: why. What cannot be stored is made visible: U+0000 becomes ␀, half of a
+             *     surrogate pair �. Cut at 10,000 characters.
+             */
+            error?: string | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description With DONE: the result; at most 256 KiB, and readable as a task's payload must be. */
+            result?: unknown;
+            status: components["schemas"]["Outcome"];
+        };
+        /**
+         * @description What happens when a step runs twice.
+         * @enum {string}
+         */
+        StepEffect: "pure" | "idempotent" | "once";
+        /** @description Whether to run a step. */
+        StepPermit: {
+            /**
+             * Format: uuid
+             * @description With ASKED: the approval request.
+             */
+            approval_id?: string | null;
+            cost_usd?: components["schemas"]["Usd"] | null;
+            key: string;
+            /** @description With DONE: its result, with the keys in the order in which they were saved. */
+            result?: unknown;
+            /**
+             * @description RUNNING: run it. DONE: an earlier attempt finished it. ASKED: a user must decide, and the
+             *     agent has lost the task.
+             */
+            status: string;
+            /** Format: uuid */
+            task_id: string;
+            /**
+             * Format: int32
+             * @description How many times it started.
+             */
+            tries: number;
+        };
+        /**
+         * @description The scope of a stop.
+         * @enum {string}
+         */
+        StopScope: "all" | "agent" | "service" | "run" | "task";
+        /** @description A piece of work. */
+        Task: {
+            /**
+             * Format: uuid
+             * @description The agent that has it, or had it last.
+             */
+            agent_id?: string | null;
+            /**
+             * Format: int32
+             * @description How many times the task was claimed.
+             */
+            attempt: number;
+            claimed_at?: components["schemas"]["Timestamp"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            created_by?: string | null;
+            description?: string | null;
+            estimated_cost_usd?: components["schemas"]["Usd"] | null;
+            finished_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            /** @description It cost far more than its peers. */
+            is_flagged: boolean;
+            last_error?: string | null;
+            lease_expires_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: int32 */
+            max_retries: number;
+            /** Format: uuid */
+            parent_task_id?: string | null;
+            payload: unknown;
+            priority: components["schemas"]["TaskPriority"];
+            /**
+             * Format: uuid
+             * @description The task that this one repeats.
+             */
+            replay_of?: string | null;
+            /** @description Of an external task: the one repository that it comes from. */
+            repository?: string | null;
+            required_capabilities: string[];
+            result?: unknown;
+            /** Format: int32 */
+            retry_count: number;
+            run_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            service_id?: string | null;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            template_id?: string | null;
+            /**
+             * Format: int32
+             * @description How long an attempt may run, whatever its heartbeats say.
+             */
+            timeout_seconds?: number | null;
+            title: string;
+            /** @description The trace that the task belongs to, as W3C Trace Context writes it. */
+            traceparent?: string | null;
+            trust: components["schemas"]["Trust"];
+            /**
+             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
+             *     `children`.
+             */
+            waits_for?: string | null;
+            /** @description Why it came back from its last wait, if it waited. */
+            wake?: unknown;
+            /** Format: uuid */
+            workflow_run_id?: string | null;
+        };
+        /**
+         * @description How urgent a task is, in the order in which tasks are claimed.
+         * @enum {string}
+         */
+        TaskPriority: "CRITICAL" | "HIGH" | "MEDIUM" | "LOW";
+        /** @description A task that its agent has no handler for, or cannot run right now. */
+        TaskRefusal: {
+            /** @description The reason, in the same form as a failure's error. */
+            error: string;
+            /**
+             * @description The agent supports this task but cannot run it now. The task is offered again, whatever its
+             *     required capabilities.
+             * @default false
+             */
+            for_now?: boolean;
+            /** Format: uuid */
+            lease_token: string;
+        };
+        /** @description A task to requeue. */
+        TaskRelease: {
+            /** Format: uuid */
+            lease_token: string;
+        };
+        /**
+         * @description Where a task is in its life.
+         * @enum {string}
+         */
+        TaskStatus: "BLOCKED" | "AWAITING_APPROVAL" | "SCHEDULED" | "TODO" | "IN_PROGRESS" | "WAITING" | "DONE" | "SKIPPED" | "FAILED" | "CANCELLED";
+        /**
+         * Format: date-time
+         * @description A point in time, as RFC 3339 with an offset. One that is given must be from 1970-01-01T00:00:00Z
+         *     to before 3000-01-01T00:00:00Z.
+         * @example 2026-01-31T12:00:00Z
+         */
+        Timestamp: string;
+        /**
+         * @description Whether a task's content is trusted or comes from untrusted input.
+         * @enum {string}
+         */
+        Trust: "internal" | "external";
+        /**
+         * Format: double
+         * @description US dollars, exact: a JSON number with as many digits as the database holds, never a float.
+         * @example 0.012
+         */
+        Usd: number;
+        /** @description What is about to be carried out. */
+        Use: {
+            /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
+            digest: string;
+        };
+        /** @description Whether a task waits. */
+        Wait: {
+            /** @description Why it is over: `reason` is event, time, children, approval or expired. */
+            outcome?: unknown;
+            /** Format: uuid */
+            task_id: string;
+            /**
+             * @description True: the agent has lost the task, which is requeued when the wait ends. False: the wait is
+             *     over and the agent continues.
+             */
+            waiting: boolean;
+        };
+        /** @description The JSON representation. */
+        Written: string | components["schemas"]["InBase64"];
+    };
+    responses: never;
+    parameters: never;
+    requestBodies: never;
+    headers: never;
+    pathItems: never;
+}
+export type $defs = Record<string, never>;
+export type operations = Record<string, never>;

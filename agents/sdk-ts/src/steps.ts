@@ -1,0 +1,107 @@
+import { hasStatus, StepRefused } from "./errors.js";
+import { gatewayRefusal } from "./gateway.js";
+import { describe, encode, storable } from "./json.js";
+import type { Lease } from "./lease.js";
+import type { Api } from "./schema.js";
+
+export interface StepOptions {
+  /**
+   * What running the step twice would do: `pure` only costs again, `idempotent` (the default) does
+   * no harm, `once` is irreversible. An unfinished `once` step needs approval to run again.
+   */
+  effect?: Api["StepEffect"];
+}
+
+const MAX_NAME_CHARACTERS = 200;
+
+/** Runs the steps of one attempt, and names its steps, waits and approvals. */
+export class Steps {
+  readonly #taken = new Set<string>();
+  readonly #counts = new Map<string, number>();
+  readonly #running = new Set<string>();
+  /** By key, the `once` steps that may have had their effect. The key's next use is the same step. */
+  readonly #unfinished = new Map<string, { name: string; error?: string }>();
+
+  constructor(private readonly lease: Lease) {}
+
+  /** Returns the name by which every attempt finds the next use of a key: `page`, `page#2`. */
+  nextName(key: string): string {
+    let count = this.#counts.get(key) ?? 1;
+    let name = key;
+    while (this.#taken.has(name)) name = `${key}#${++count}`;
+    if (["", ".", ".."].includes(name) || name.length > MAX_NAME_CHARACTERS) {
+      throw new StepRefused(`a step's name must have 1 to 200 characters and not be . or ..`);
+    }
+    this.#taken.add(name);
+    this.#counts.set(key, count);
+    return name;
+  }
+
+  async run(key: string, work: () => unknown, effect: Api["StepEffect"]): Promise<unknown> {
+    if (this.#running.has(key)) {
+      throw new StepRefused(`step "${key}" is already running: give parallel steps unique names`);
+    }
+    const earlier = this.#unfinished.get(key);
+    const step = earlier ?? { name: this.nextName(key) };
+    if (effect === "once") this.#unfinished.set(key, step);
+    this.#running.add(key);
+    try {
+      // The API may not have received the failure, and would let the step run again unapproved.
+      if (step.error !== undefined) await this.#fail(step.name, step.error).catch(ignoreConflict);
+      const permit = await this.#begin(step.name, effect);
+      const result = permit.status === "DONE" ? permit.result : await this.#execute(step, work);
+      this.#unfinished.delete(key);
+      return result ?? null;
+    } finally {
+      this.#running.delete(key);
+    }
+  }
+
+  async #begin(name: string, effect: Api["StepEffect"]): Promise<Api["StepPermit"]> {
+    const begin = (idempotencyKey?: string): Promise<Api["StepPermit"]> =>
+      this.lease.send(route(name, "begin"), { effect }, { idempotencyKey });
+    // The key tells a retried request from a second start.
+    const key = effect === "once" ? crypto.randomUUID() : undefined;
+    const permit = await this.lease.mayWait(() => begin(key));
+    if (permit.status === "ASKED") this.lease.leave(`approval of step ${name}`);
+    // A stored idempotent response has lost the order of the result's keys.
+    return key && permit.status === "DONE" ? begin() : permit;
+  }
+
+  async #execute(step: { name: string; error?: string }, work: () => unknown): Promise<unknown> {
+    try {
+      return await this.#save(step.name, await work());
+    } catch (error) {
+      step.error = describe(error);
+      if (!gatewayRefusal(error)?.endedLease) {
+        // The step's own error says more than a failure to record it.
+        await this.#fail(step.name, step.error).catch(() => undefined);
+      }
+      throw error;
+    }
+  }
+
+  /** Returns the result as a replay will return it. */
+  async #save(name: string, value: unknown): Promise<unknown> {
+    try {
+      const result: unknown = JSON.parse(encode(value, storable));
+      await this.lease.send(route(name, "complete"), { result });
+      return result;
+    } catch (error) {
+      if (!(error instanceof TypeError || hasStatus(error, 400, 413, 422))) throw error;
+      throw new StepRefused(`the result of step "${name}" cannot be saved: ${error.message}`);
+    }
+  }
+
+  async #fail(name: string, error: string): Promise<void> {
+    await this.lease.send(route(name, "fail"), { error });
+  }
+}
+
+function route(name: string, action: string): string {
+  return `steps/${encodeURIComponent(name)}/${action}`;
+}
+
+function ignoreConflict(error: unknown): void {
+  if (!hasStatus(error, 409)) throw error;
+}

@@ -1,0 +1,181 @@
+import { type GatewayOptions, gatewayOptions } from "./gateway.js";
+import { sha256 } from "./json.js";
+import type { Lease } from "./lease.js";
+import type { Api } from "./schema.js";
+import { type StepOptions, Steps } from "./steps.js";
+import type { TaskLog } from "./task-log.js";
+
+/** A task as the API returns it. */
+export type TaskRecord = Api["Task"];
+
+/** The decision on an approval request, as the API returns it. */
+export type Approval = Api["Approval"];
+
+/** The fields of `POST /api/approvals`. `key` distinguishes a task's requests. */
+export type ApprovalOptions = Omit<Api["NewApproval"], "action" | "task_id" | "lease_token">;
+
+/** The fields of `POST /api/tasks`. */
+export type ChildOptions = Omit<Api["NewTask"], "parent_task_id">;
+
+export interface WaitOptions {
+  /** The default is a week. */
+  timeoutSeconds?: number;
+}
+
+/** An event that a task waited for. */
+export interface TaskEvent {
+  name: string;
+  key: string;
+  payload: unknown;
+  at: string;
+  /** Who emitted it, such as `user:UUID` or `agent:UUID`. */
+  by: string;
+}
+
+/** A child task, as `waitForChildren` returns it. */
+export interface Child {
+  task_id: string;
+  title: string;
+  status: Api["TaskStatus"];
+  result?: unknown;
+  last_error?: string | null;
+}
+
+const WEEK_SECONDS = 7 * 86_400;
+
+/**
+ * A claimed task. Each attempt runs the handler from the top, and finished steps and waits return
+ * their saved results. A wait throws `TaskWaits` to free the agent: let it propagate.
+ */
+export class Task<Payload = unknown> {
+  readonly id: string;
+  readonly title: string;
+  readonly description: string | null;
+  /** The task's input. Its type is not checked at run time. */
+  readonly payload: Payload;
+  readonly priority: Api["TaskPriority"];
+  /** Counts from 1, and also after a wait. */
+  readonly attempt: number;
+  /** `external` if the task has untrusted input. */
+  readonly trust: Api["Trust"];
+  readonly workflowRunId: string | null;
+  /** Aborts when the task is no longer this agent's. Pass it to `fetch` and model clients. */
+  readonly signal: AbortSignal;
+  readonly log: TaskLog;
+  readonly #lease: Lease;
+  readonly #steps: Steps;
+
+  constructor(lease: Lease) {
+    const { task } = lease;
+    this.id = task.task_id;
+    this.title = task.title;
+    this.description = task.description ?? null;
+    this.payload = task.payload as Payload;
+    this.priority = task.priority;
+    this.attempt = task.attempt;
+    this.trust = task.trust;
+    this.workflowRunId = task.workflow_run_id ?? null;
+    this.signal = lease.signal;
+    this.log = lease.logs.writer;
+    this.#lease = lease;
+    this.#steps = new Steps(lease);
+  }
+
+  /** Set while a stop or pause applies to the task. A long handler then throws `TaskStopped`. */
+  get stopReason(): string | undefined {
+    return this.#lease.stopReason;
+  }
+
+  /**
+   * Runs `work` and saves its result, unless an earlier attempt did. The result is returned as
+   * plain JSON in every attempt: a `Date` becomes a string, and `undefined` becomes `null`.
+   * Repeated names are numbered; steps that run in parallel need unique names.
+   */
+  step<T>(name: string, work: () => T | PromiseLike<T>, options: StepOptions = {}): Promise<T> {
+    return this.#steps.run(name, work, options.effect ?? "idempotent") as Promise<T>;
+  }
+
+  /**
+   * Returns the options that make a model client call devart's gateway for this task:
+   * `new OpenAI(await task.gateway())`. If a call is over budget, let the client's error propagate.
+   * The task then waits for approval without using a retry.
+   */
+  async gateway(): Promise<GatewayOptions> {
+    return gatewayOptions(await this.#lease.send("gateway", {}));
+  }
+
+  /** Waits for an event, which may already exist. Returns null on timeout. */
+  async waitForEvent(
+    name: string,
+    { key = "", timeoutSeconds = WEEK_SECONDS }: WaitOptions & { key?: string } = {},
+  ): Promise<TaskEvent | null> {
+    const step = `event ${name} ${key}`.trimEnd();
+    const outcome = await this.#wait<TaskEvent & { reason: string }>(
+      step.length <= 190 ? step : `${step.slice(0, 120)} ${await sha256(step)}`,
+      { event: name, key, expires_in_seconds: Math.ceil(timeoutSeconds) },
+    );
+    return outcome.reason === "event" ? outcome : null;
+  }
+
+  /** Waits until a time. The first attempt's value counts, so it can be computed from now. */
+  async sleepUntil(time: Date): Promise<void> {
+    await this.#wait("sleep", { until: time.toISOString() });
+  }
+
+  /**
+   * Creates a child task, or returns the child that an earlier attempt created with this key.
+   * The key has up to 150 printable ASCII characters.
+   */
+  async createChild(key: string, child: ChildOptions): Promise<TaskRecord> {
+    this.signal.throwIfAborted();
+    const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
+    const idempotencyKey = `child-${this.id}-${key}`;
+    return this.#lease.api.request("POST", "/api/tasks", body, { idempotencyKey });
+  }
+
+  /** Waits until all children have ended or the timeout passes. Returns them in creation order. */
+  async waitForChildren({ timeoutSeconds = WEEK_SECONDS }: WaitOptions = {}): Promise<Child[]> {
+    const wait = { children: true, expires_in_seconds: Math.ceil(timeoutSeconds) };
+    return (await this.#wait<{ children: Child[] }>("children", wait)).children;
+  }
+
+  /** Requests approval of an exact action, waits for the decision and returns it. */
+  async requestApproval(action: string, options: ApprovalOptions = {}): Promise<Approval> {
+    const { api, task } = this.#lease;
+    const key = this.#steps.nextName(options.key ?? "approval");
+    const body: Api["NewApproval"] = {
+      ...options,
+      action,
+      key,
+      task_id: task.task_id,
+      lease_token: task.lease_token,
+    };
+    const approval = await this.#lease.mayWait(() =>
+      api.request<Approval>("POST", "/api/approvals", body, withNewKey()),
+    );
+    if (approval.status === "PENDING") this.#lease.leave(`approval of ${options.summary ?? key}`);
+    return approval;
+  }
+
+  /**
+   * Marks an approval as used. Perform the action only after this resolves. It rejects if the
+   * action differs, a precondition fails, or the approval is not approved, used or expired.
+   */
+  async useApproval(approval: Approval, action: string): Promise<Approval> {
+    const body: Api["Use"] = { digest: await sha256(action) };
+    return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
+  }
+
+  async #wait<Outcome>(key: string, wait: Omit<Api["NewWait"], "lease_token">): Promise<Outcome> {
+    const step = this.#steps.nextName(key);
+    const response = await this.#lease.mayWait(() =>
+      this.#lease.send<Api["Wait"]>("wait", { ...wait, step }, withNewKey()),
+    );
+    if (response.waiting) this.#lease.leave(step);
+    return response.outcome as Outcome;
+  }
+}
+
+function withNewKey(): { idempotencyKey: string } {
+  return { idempotencyKey: crypto.randomUUID() };
+}

@@ -1,0 +1,88 @@
+// The tests need a running API and gateway with the model `mock`; see README.md.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
+import { Agent } from "devart";
+
+export function setting(name) {
+  assert.ok(process.env[name], `${name} is not set; see agents/sdk-ts/README.md`);
+  return process.env[name];
+}
+
+export async function call(credential, method, path, body) {
+  const response = await fetch(`${setting("DEVART_API_URL")}/api${path}`, {
+    method,
+    headers: { ...credential, "Content-Type": "application/json" },
+    body: JSON.stringify(body),
+  });
+  const text = await response.text();
+  assert.ok(response.ok, `${method} ${path}: ${response.status} ${text}`);
+  return text && JSON.parse(text);
+}
+
+export function admin(method, path, body) {
+  return call({ Authorization: `Bearer ${setting("DEVART_ADMIN_TOKEN")}` }, method, path, body);
+}
+
+/** Registers an agent with a capability of its own. */
+export async function register(options = {}) {
+  const capability = `ts-${randomUUID()}`;
+  const { id, api_key: key } = await admin("POST", "/agents/register", {
+    name: capability,
+    capabilities: [capability],
+  });
+  const warnings = [];
+  const logger = { warn: (message) => warnings.push(message) };
+  const agent = new Agent({ apiKey: key, logger, ...options });
+  return {
+    id,
+    key,
+    capability,
+    agent,
+    warnings,
+    run: (handler, more) =>
+      agent.run(handler, { maxTasks: 1, waitSeconds: 1, handleSignals: false, ...more }),
+    async create(fields) {
+      const task = { title: "A test", required_capabilities: [capability], ...fields };
+      return (await admin("POST", "/tasks", task)).id;
+    },
+  };
+}
+
+/** Asserts some fields of a task, and returns it. */
+export async function assertTask(id, expected) {
+  const task = await admin("GET", `/tasks/${id}`);
+  const actual = Object.fromEntries(Object.keys(expected).map((name) => [name, task[name]]));
+  assert.deepEqual(actual, expected, JSON.stringify(task));
+  return task;
+}
+
+export async function eventually(condition) {
+  for (;;) {
+    const value = await condition();
+    if (value) return value;
+    await setTimeout(50);
+  }
+}
+
+/** Starts an agent as a process that ends with the test at the latest. */
+export function start(test, key, program, parameters, options = {}) {
+  const env = { ...process.env, DEVART_API_KEY: key };
+  delete env.RABBITMQ_URL;
+  const child = spawn(program, parameters, { env, ...options });
+  test.after(() => child.kill("SIGKILL"));
+  const agent = { child, output: "", closed: once(child, "close") };
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on("data", (data) => (agent.output += data));
+  }
+  agent.prints = (pattern) =>
+    eventually(() => {
+      const match = agent.output.match(pattern);
+      assert.ok(match || child.stdout.readable || child.stderr.readable, agent.output);
+      return match;
+    });
+  agent.succeeds = async () => assert.deepEqual(await agent.closed, [0, null], agent.output);
+  return agent;
+}
