@@ -6,7 +6,7 @@ export RUST_TEST_THREADS ?= $(shell nproc | awk '{ print $$1 < 4 ? 4 : $$1 }')
 # The tests of `make test-slow` and `make test-real`, as filters on names.
 SLOW = $(shell grep -v '^\#' tests/slow.txt)
 REAL = real::
-.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt docs docs-site bench devart
+.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt docs docs-site bench dist devart
 
 # A working control plane, from nothing. `devart up --foreground` stays in front.
 up: devart
@@ -73,6 +73,11 @@ bench: devart
 	$(DEVART) setup
 	cargo build --release --locked --bin devart-kubernetes
 	cargo run --release --locked --bin devart-bench
+
+# Debian packages, a tarball and the SDK's wheel, in dist/. See docs/operations/deploy.md.
+dist: devart
+	services/deploy/packages/build
+	services/deploy/packages/pack
 
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.

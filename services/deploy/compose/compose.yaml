@@ -1,0 +1,265 @@
+# devart on one machine. See docs/operations/compose.md.
+#
+#   ./generate-secrets && docker compose up --build --wait
+#
+# Each service gets only its own secrets from .env. Further settings go into SERVICE.env.
+name: devart
+
+x-service: &service
+  image: localhost/devart-services
+  pull_policy: never
+  restart: unless-stopped
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  stop_grace_period: 60s
+  depends_on:
+    init: {condition: service_completed_successfully}
+
+x-health: &health
+  interval: 5s
+  timeout: 5s
+  start_period: 60s
+
+x-bridge: &bridge
+  <<: *service
+  healthcheck:
+    <<: *health
+    test: [CMD, curl, -fsS, "http://127.0.0.1:8090/readyz"]
+
+x-owner-url: &owner-url postgresql://postgres:${POSTGRES_PASSWORD:?run ./generate-secrets first}@postgres:5432/devart
+
+services:
+  # Compiles devart once for both images. It never runs.
+  packages:
+    scale: 0
+    build:
+      context: ../../..
+      dockerfile: services/deploy/images/packages.Containerfile
+      args:
+        PG_MAJOR: ${PG_MAJOR:-17}
+
+  postgres:
+    build:
+      context: ../images
+      dockerfile: postgres.Containerfile
+      additional_contexts: {packages: "service:packages"}
+      args:
+        PG_MAJOR: ${PG_MAJOR:-17}
+    restart: unless-stopped
+    command: [postgres, -c, max_connections=200]
+    environment:
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?run ./generate-secrets first}
+      # The base image's default differs between major versions.
+      PGDATA: /var/lib/postgresql/cluster
+    volumes: ["postgres:/var/lib/postgresql"]
+    shm_size: 1gb
+    stop_grace_period: 60s
+    healthcheck:
+      <<: *health
+      # Over TCP, which the temporary server of the first start does not listen on.
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres]
+
+  init:
+    image: localhost/devart-services
+    build:
+      context: ../images
+      dockerfile: services.Containerfile
+      additional_contexts: {packages: "service:packages"}
+    command: [devart, init, --no-env-files]
+    depends_on:
+      postgres: {condition: service_healthy}
+    environment:
+      DATABASE_URL: *owner-url
+      ADMIN_EMAIL: ${ADMIN_EMAIL:-admin@devart.local}
+      ADMIN_PASSWORD: ${ADMIN_PASSWORD:?run ./generate-secrets first}
+      DEVART_PASSWORD_AUTHENTICATOR: ${DEVART_PASSWORD_AUTHENTICATOR:?run ./generate-secrets first}
+      DEVART_PASSWORD_GATEWAY: ${DEVART_PASSWORD_GATEWAY:?run ./generate-secrets first}
+      DEVART_PASSWORD_REALTIME: ${DEVART_PASSWORD_REALTIME:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_RABBITMQ: ${DEVART_PASSWORD_BRIDGE_RABBITMQ:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_TELEGRAM: ${DEVART_PASSWORD_BRIDGE_TELEGRAM:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_GITHUB: ${DEVART_PASSWORD_BRIDGE_GITHUB:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_OPENAI: ${DEVART_PASSWORD_BRIDGE_OPENAI:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_KUBERNETES: ${DEVART_PASSWORD_BRIDGE_KUBERNETES:?run ./generate-secrets first}
+      DEVART_PASSWORD_GRAFANA: ${DEVART_PASSWORD_GRAFANA:?run ./generate-secrets first}
+
+  # docker compose run --rm cli COMMAND
+  cli:
+    profiles: [cli]
+    image: localhost/devart-services
+    pull_policy: never
+    entrypoint: [devart]
+    environment:
+      DATABASE_URL: *owner-url
+      SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET:?run ./generate-secrets first}
+      API_URL: http://api:8080
+      GATEWAY_URL: http://gateway:8100
+
+  api:
+    <<: *service
+    command: [devart-api]
+    ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${API_PORT:-8080}:8080"]
+    env_file: [{path: api.env, required: false}]
+    environment:
+      API_DATABASE_URL: postgresql://authenticator:${DEVART_PASSWORD_AUTHENTICATOR}@postgres:5432/devart
+      SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+      GITHUB_WEBHOOK_SECRET: ${GITHUB_WEBHOOK_SECRET:?run ./generate-secrets first}
+      API_BROKER_SECRET: ${API_BROKER_SECRET:?run ./generate-secrets first}
+      API_SANDBOX_SECRET: ${API_SANDBOX_SECRET:?run ./generate-secrets first}
+      API_PUBLIC_URL: ${API_PUBLIC_URL:-http://127.0.0.1:${API_PORT:-8080}}
+      GATEWAY_URL: ${GATEWAY_URL:-http://127.0.0.1:${GATEWAY_PORT:-8100}}
+      REALTIME_URL: http://realtime:8095
+      API_POSTGREST_URL: http://postgrest:3000
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, -fsS, "http://127.0.0.1:8080/readyz"]
+
+  gateway:
+    <<: *service
+    command: [devart-gateway]
+    ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${GATEWAY_PORT:-8100}:8100"]
+    env_file: [{path: gateway.env, required: false}]
+    environment:
+      GATEWAY_DATABASE_URL: postgresql://devart_gateway:${DEVART_PASSWORD_GATEWAY}@postgres:5432/devart
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, -fsS, "http://127.0.0.1:8100/readyz"]
+
+  realtime:
+    <<: *service
+    command: [devart-realtime]
+    env_file: [{path: realtime.env, required: false}]
+    environment:
+      REALTIME_DATABASE_URL: postgresql://devart_realtime:${DEVART_PASSWORD_REALTIME}@postgres:5432/devart
+      SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+      REALTIME_TRUST_FORWARDED_FOR: "true"
+    healthcheck:
+      <<: *health
+      test: [CMD, curl, -fsS, "http://127.0.0.1:8095/readyz"]
+
+  rabbitmq-bridge:
+    <<: *bridge
+    command: [devart-rabbitmq]
+    depends_on:
+      init: {condition: service_completed_successfully}
+      rabbitmq: {condition: service_healthy}
+    env_file: [{path: rabbitmq-bridge.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_rabbitmq:${DEVART_PASSWORD_BRIDGE_RABBITMQ}@postgres:5432/devart
+      RABBITMQ_URL: amqp://devart:${RABBITMQ_PASSWORD}@rabbitmq:5672/%2f
+
+  openai:
+    <<: *bridge
+    command: [devart-openai]
+    env_file: [{path: openai.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_openai:${DEVART_PASSWORD_BRIDGE_OPENAI}@postgres:5432/devart
+
+  # The next three need credentials. COMPOSE_PROFILES in .env turns them on.
+  github:
+    <<: *bridge
+    profiles: [github]
+    command: [devart-github]
+    env_file: [{path: github.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_github:${DEVART_PASSWORD_BRIDGE_GITHUB}@postgres:5432/devart
+
+  telegram:
+    <<: *bridge
+    profiles: [telegram]
+    command: [devart-telegram]
+    env_file: [{path: telegram.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_telegram:${DEVART_PASSWORD_BRIDGE_TELEGRAM}@postgres:5432/devart
+
+  kubernetes:
+    <<: *bridge
+    profiles: [kubernetes]
+    command: [devart-kubernetes]
+    env_file: [{path: kubernetes.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_kubernetes:${DEVART_PASSWORD_BRIDGE_KUBERNETES}@postgres:5432/devart
+      SANDBOX_SECRET: ${API_SANDBOX_SECRET}
+      KUBERNETES_CONFIG: /run/secrets/kubeconfig
+    secrets: [kubeconfig]
+
+  rabbitmq:
+    image: docker.io/library/rabbitmq:4.2
+    # The node's data directory is named after the host.
+    hostname: rabbitmq
+    restart: unless-stopped
+    ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${RABBITMQ_PORT:-5672}:5672"]
+    configs:
+      - {source: rabbitmq, target: /etc/rabbitmq/conf.d/50-devart.conf}
+      - {source: rabbitmq-plugins, target: /etc/rabbitmq/enabled_plugins}
+    volumes: ["rabbitmq:/var/lib/rabbitmq"]
+    healthcheck:
+      <<: *health
+      test: [CMD, bash, -c, "</dev/tcp/127.0.0.1/5672"]
+
+  postgrest:
+    image: docker.io/postgrest/postgrest:v13.0.7
+    restart: unless-stopped
+    depends_on:
+      init: {condition: service_completed_successfully}
+    environment:
+      PGRST_DB_URI: postgresql://authenticator:${DEVART_PASSWORD_AUTHENTICATOR}@postgres:5432/devart
+      PGRST_DB_SCHEMAS: devart
+      PGRST_DB_ANON_ROLE: anon
+      PGRST_DB_MAX_ROWS: "1000"
+      PGRST_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+
+  prometheus:
+    image: docker.io/prom/prometheus:v3.5.0
+    restart: unless-stopped
+    volumes:
+      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ../../../dashboards/grafana/rules.yml:/etc/prometheus/rules.yml:ro
+      - prometheus:/prometheus
+
+  grafana:
+    image: docker.io/grafana/grafana:12.3.0
+    restart: unless-stopped
+    ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${GRAFANA_PORT:-3000}:3000"]
+    env_file: [{path: grafana.env, required: false}]
+    environment:
+      GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_ADMIN_PASSWORD:?run ./generate-secrets first}
+      GRAFANA_POSTGRES_ADDRESS: postgres:5432
+      GRAFANA_POSTGRES_DATABASE: devart
+      GRAFANA_POSTGRES_USER: devart_grafana
+      GRAFANA_POSTGRES_PASSWORD: ${DEVART_PASSWORD_GRAFANA}
+      GRAFANA_POSTGRES_SSLMODE: disable
+      GRAFANA_PROMETHEUS_URL: http://prometheus:9090
+      GRAFANA_DASHBOARDS: /etc/devart/dashboards
+    volumes:
+      - ../../../dashboards/grafana/provisioning:/etc/grafana/provisioning:ro
+      - ../../../dashboards/grafana:/etc/devart/dashboards:ro
+      - grafana:/var/lib/grafana
+
+configs:
+  # Agents log in with their API keys, which the broker checks with the API.
+  rabbitmq:
+    content: |
+      default_user = devart
+      default_pass = ${RABBITMQ_PASSWORD:?run ./generate-secrets first}
+      auth_backends.1 = internal
+      auth_backends.2 = http
+      auth_http.http_method = post
+      auth_http.user_path = http://api:8080/rabbitmq/${API_BROKER_SECRET}/user
+      auth_http.vhost_path = http://api:8080/rabbitmq/${API_BROKER_SECRET}/vhost
+      auth_http.resource_path = http://api:8080/rabbitmq/${API_BROKER_SECRET}/resource
+      auth_http.topic_path = http://api:8080/rabbitmq/${API_BROKER_SECRET}/topic
+      channel_max = 64
+  rabbitmq-plugins:
+    content: |
+      [rabbitmq_auth_backend_http,rabbitmq_event_exchange].
+
+secrets:
+  kubeconfig: {file: ./kubeconfig}
+
+volumes:
+  postgres:
+  rabbitmq:
+  prometheus:
+  grafana:

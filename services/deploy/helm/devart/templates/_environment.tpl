@@ -1,0 +1,57 @@
+{{/* The keys of the Secret that are database passwords. */}}
+{{- define "devart.passwordKeys" -}}
+{{- range list "AUTHENTICATOR" "GATEWAY" "REALTIME" "BRIDGE_RABBITMQ" "BRIDGE_TELEGRAM" "BRIDGE_GITHUB" "BRIDGE_OPENAI" "BRIDGE_KUBERNETES" "GRAFANA" "SCALER" }}
+- DEVART_PASSWORD_{{ . }}
+{{- end }}
+{{- end }}
+
+{{/* A service's environment: only its own login and secrets. Takes (list ROOT SERVICE SETTINGS). */}}
+{{- define "devart.environment" -}}
+{{- $root := first . }}
+{{- $name := index . 1 }}
+{{- $values := $root.Values }}
+{{- $login := get (dict "api" "authenticator" "postgrest" "authenticator" "gateway" "devart_gateway" "realtime" "devart_realtime") $name | default (print "devart_bridge_" $name) }}
+{{- $urlVariable := get (dict "api" "API_DATABASE_URL" "postgrest" "PGRST_DB_URI" "gateway" "GATEWAY_DATABASE_URL" "realtime" "REALTIME_DATABASE_URL") $name | default "BRIDGE_DATABASE_URL" }}
+{{- $secrets := dict "LOGIN_PASSWORD" (print "DEVART_PASSWORD_" (trimPrefix "devart_" $login | upper)) }}
+{{- $plain := dict $urlVariable (printf "postgresql://%s:$(LOGIN_PASSWORD)@%s" $login (include "devart.database" $root)) }}
+
+{{- if eq $name "api" }}
+  {{- range list "SUPABASE_JWT_SECRET" "GITHUB_WEBHOOK_SECRET" "API_BROKER_SECRET" "API_SANDBOX_SECRET" }}
+    {{- $_ := set $secrets . . }}
+  {{- end }}
+  {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
+  {{- $_ := set $plain "API_TRUST_FORWARDED_FOR" $values.ingress.enabled }}
+  {{- if $values.services.gateway.enabled }}
+    {{- $_ := set $plain "GATEWAY_URL" (include "devart.publicUrl" (list $root $values.gatewayUrl $values.ingress.gatewayHost "gateway")) }}
+  {{- end }}
+  {{- range $service, $variable := dict "realtime" "REALTIME_URL" "postgrest" "API_POSTGREST_URL" "kubernetes" "API_SANDBOX_URL" }}
+    {{- if (get $values.services $service).enabled }}
+      {{- $_ := set $plain $variable (include "devart.serviceUrl" (list $root $service)) }}
+    {{- end }}
+  {{- end }}
+{{- else if eq $name "realtime" }}
+  {{- $_ := set $secrets "SUPABASE_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
+  {{- $_ := set $plain "REALTIME_TRUST_FORWARDED_FOR" true }}
+{{- else if eq $name "postgrest" }}
+  {{- $_ := set $secrets "PGRST_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
+  {{- $_ := merge $plain (dict "PGRST_DB_SCHEMAS" "devart" "PGRST_DB_ANON_ROLE" "anon" "PGRST_DB_MAX_ROWS" "1000" "PGRST_ADMIN_SERVER_PORT" "3001") }}
+{{- else if eq $name "kubernetes" }}
+  {{- $_ := set $secrets "SANDBOX_SECRET" "API_SANDBOX_SECRET" }}
+{{- end }}
+{{- range $variable, $value := last . }}
+  {{- /* YAML numbers are floats, which would print as 1e+06. */}}
+  {{- $_ := set $plain $variable (ternary (int64 $value) $value (kindIs "float64" $value)) }}
+  {{- $_ := unset $secrets $variable }}
+{{- end }}
+
+{{- /* Secrets come first, because $(LOGIN_PASSWORD) expands only after its definition. */}}
+{{- range $variable, $key := $secrets }}
+- name: {{ $variable }}
+  valueFrom:
+    secretKeyRef: {name: {{ include "devart.secret" $root }}, key: {{ $key }}}
+{{- end }}
+{{- range $variable, $value := $plain }}
+- name: {{ $variable }}
+  value: {{ $value | quote }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,33 @@
+{{- define "devart.clusterSpec" -}}
+{{- $cluster := .Values.database.cloudnativepg -}}
+instances: {{ $cluster.instances }}
+imageName: {{ $cluster.image | quote }}
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+# The migration Job installs extensions and creates roles.
+enableSuperuserAccess: true
+bootstrap:
+  initdb: {database: devart, owner: app}
+postgresql:
+  # Promoting an asynchronous standby can lose acknowledged tasks and charges.
+  synchronous: {method: any, number: 1, dataDurability: required}
+  shared_preload_libraries: [pg_devart]
+  parameters: {{ merge (dict "devart.database" "devart" "wal_level" "logical") $cluster.parameters | toJson }}
+  extensions:
+    - name: pg-devart
+      image:
+        reference: {{ required "set database.cloudnativepg.extensionImage to the image built from extension.Containerfile" $cluster.extensionImage | quote }}
+storage: {{ toJson $cluster.storage }}
+resources: {{ toJson $cluster.resources }}
+{{- end }}
+
+{{- if .Values.database.cloudnativepg.enabled }}
+apiVersion: postgresql.cnpg.io/v1
+kind: Cluster
+metadata:
+  {{- include "devart.metadata" (list . "db") | nindent 2 }}
+  annotations:
+    # Deleting a Cluster deletes its volumes.
+    helm.sh/resource-policy: keep
+spec:
+  {{- mergeOverwrite (include "devart.clusterSpec" . | fromYaml) .Values.database.cloudnativepg.extraSpec | toYaml | nindent 2 }}
+{{- end }}

@@ -1,0 +1,122 @@
+# See docs/operations/helm.md.
+
+image:
+  # Required. Built from services.Containerfile.
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+admin:
+  email: admin@devart.local
+
+# A Secret with the keys of templates/secret.yaml. Without one, the chart generates them. Required
+# with `helm template` and Argo CD, which would generate new secrets each time.
+existingSecret: ""
+
+database:
+  # An external database, without credentials: postgresql://HOST:5432/devart?sslmode=require
+  url: ""
+  # A Secret with the `username` and `password` of a superuser there. Only the migration Job gets it.
+  existingSecret: ""
+  # Or a CloudNativePG cluster. Needs the operator, 1.27 or later, and image volumes.
+  cloudnativepg:
+    enabled: false
+    # One primary and its standbys. A commit waits for one standby, so with 2, writes stop while
+    # either instance is down.
+    instances: 3
+    # The standard images include pgvector.
+    image: ghcr.io/cloudnative-pg/postgresql:18-standard-trixie
+    # Required. Built from extension.Containerfile.
+    extensionImage: ""
+    storage:
+      size: 20Gi
+    resources:
+      requests: {cpu: "1", memory: 2Gi}
+      limits: {memory: 2Gi}
+    parameters:
+      max_connections: "300"
+      shared_buffers: 512MB
+    # Merged into the Cluster's spec, for backups and scheduling.
+    extraSpec: {}
+
+# Where browsers reach the API, and where agents reach the gateway. Default: the Ingress hosts, or
+# else the Services.
+publicUrl: ""
+gatewayUrl: ""
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  host: ""
+  # Leave empty if all agents run in the cluster.
+  gatewayHost: ""
+  # A TLS Secret for both hosts.
+  tlsSecret: ""
+
+# Incoming traffic. Each list holds NetworkPolicy peers.
+networkPolicy:
+  enabled: true
+  # Who may reach the API and the gateway. Empty allows everyone.
+  clients: []
+  # Who may reach the metrics of the other services.
+  monitoring: []
+
+# Each service can override these.
+defaults:
+  replicas: 1
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
+    limits: {memory: 512Mi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  # Settings by name.
+  env: {}
+  # A Secret whose keys become environment variables, such as OPENAI_API_KEY.
+  existingSecret: ""
+
+services:
+  api:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: 250m, memory: 256Mi}
+      limits: {memory: 1Gi}
+  gateway:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: 250m, memory: 128Mi}
+      limits: {memory: 1Gi}
+  realtime:
+    enabled: true
+  # Computes embeddings with the model in the image, unless it has OPENAI_API_KEY.
+  openai:
+    enabled: true
+    resources:
+      requests: {cpu: 100m, memory: 256Mi}
+      limits: {memory: 1Gi}
+  postgrest:
+    enabled: true
+    image: docker.io/postgrest/postgrest:v13.0.7
+  # Needs RABBITMQ_URL.
+  rabbitmq:
+    enabled: false
+  # Needs GITHUB_APP_ID and GITHUB_APP_PRIVATE_KEY, or GITHUB_BRIDGE_TOKEN.
+  github:
+    enabled: false
+  # Needs TELEGRAM_BOT_TOKEN and TELEGRAM_CHAT_ID.
+  telegram:
+    enabled: false
+  # The sandbox runner. Needs the manifests in services/deploy/kubernetes, which create this account
+  # in the namespace devart.
+  kubernetes:
+    enabled: false
+    serviceAccountName: devart-kubernetes
+
+# KEDA scalers for your agents' Deployments in this namespace, by Deployment name:
+#   reviewer: {capabilities: [code-review], tasksPerReplica: 5, minReplicas: 1, maxReplicas: 10}
+agentScalers: {}

@@ -1,0 +1,19 @@
+# Runs `make dist`, for machines that have only Docker. The result holds the packages and nothing else.
+#
+#   docker build -f services/deploy/images/packages.Containerfile --output dist .
+ARG BASE_IMAGE=docker.io/library/rust:1.95-bookworm
+
+FROM ${BASE_IMAGE} AS build
+# One or more major versions, separated by spaces.
+ARG PG_MAJOR=17
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends postgresql-common \
+    && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
+WORKDIR /src
+COPY . .
+RUN --mount=type=cache,target=/root/.cache/devart,sharing=locked \
+    --mount=type=cache,target=/usr/local/cargo/registry \
+    DEVART_PG="${PG_MAJOR}" make dist
+
+FROM scratch
+COPY --from=build /src/dist/ /

@@ -1,0 +1,20 @@
+# PostgreSQL with pgvector and pg_devart. The entrypoint and its variables are the base image's.
+#
+#   docker build -f postgres.Containerfile --build-context packages=../../../dist .
+ARG PG_MAJOR=17
+ARG BASE_IMAGE=docker.io/library/postgres:${PG_MAJOR}-bookworm
+
+FROM ${BASE_IMAGE}
+ARG PG_MAJOR
+# The pattern includes pgvector if it was packed. Otherwise apt downloads it.
+RUN --mount=type=bind,from=packages,target=/packages \
+    apt-get update \
+    && apt-get install -y --no-install-recommends /packages/postgresql-${PG_MAJOR}-*.deb \
+    && rm -rf /var/lib/apt/lists/*
+# Defaults for a new cluster.
+RUN printf '%s\n' \
+    "shared_preload_libraries = 'pg_devart'" \
+    "devart.database = 'devart'" \
+    "wal_level = logical" \
+    >> /usr/share/postgresql/${PG_MAJOR}/postgresql.conf.sample
+ENV POSTGRES_DB=devart
