@@ -1,0 +1,140 @@
+name: release
+
+# A tag publishes. A manual run only builds and tests.
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  packages:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - name: The tag matches the version
+        if: github.ref_type == 'tag'
+        run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - run: >-
+          docker build -f services/deploy/images/packages.Containerfile
+          --build-arg PG_MAJOR="15 16 17 18" --output dist .
+      - name: The embedding model was packed
+        run: ls dist/devart-embedding-model_*.deb
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: dist
+
+  # From the sources, as a user runs it.
+  compose:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    defaults:
+      run:
+        working-directory: services/deploy/compose
+    steps:
+      - uses: actions/checkout@v5
+      - run: ./generate-secrets
+      - run: docker compose up --build --wait
+      - name: Complete a task, and read it through PostgREST
+        run: |
+          ADMIN_PASSWORD=$(sed -n 's/^ADMIN_PASSWORD=//p' .env) \
+            python3 "$GITHUB_WORKSPACE/tests/real/deploy/complete_task.py" http://127.0.0.1:8080 --rest
+      - name: Grafana has its dashboards and reaches both data sources
+        run: |
+          password=$(sed -n 's/^GRAFANA_ADMIN_PASSWORD=//p' .env)
+          for path in dashboards/uid/devart-{tasks,operations} datasources/uid/devart-{postgres,prometheus}/health; do
+            curl -fsS -o /dev/null --retry 10 --retry-all-errors -u "admin:$password" "http://127.0.0.1:3000/api/$path"
+          done
+      - if: failure()
+        run: docker compose logs
+
+  kind:
+    needs: packages
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with:
+          name: dist
+          path: dist
+      - uses: azure/setup-helm@v4
+      - uses: helm/kind-action@v1
+        with:
+          cluster_name: kind
+          version: v0.31.0
+          # Image volumes are on by default from 1.35.
+          node_image: kindest/node:v1.35.0
+      - name: Build and load the images
+        run: |
+          for name in services extension; do
+            docker build -f "services/deploy/images/$name.Containerfile" --build-context packages=dist \
+              -t "localhost/devart-$name:test" services/deploy/images
+            kind load docker-image "localhost/devart-$name:test"
+          done
+      - name: Install CloudNativePG
+        run: |
+          helm install cnpg cloudnative-pg --repo https://cloudnative-pg.github.io/charts \
+            --namespace cnpg-system --create-namespace --wait
+      - name: Install the chart
+        run: |
+          kubectl create namespace devart
+          kubectl label namespace devart pod-security.kubernetes.io/enforce=restricted
+          helm install devart services/deploy/helm/devart --namespace devart --wait --timeout 20m \
+            --set image.repository=localhost/devart-services,image.tag=test \
+            --set database.cloudnativepg.enabled=true,database.cloudnativepg.resources.requests.cpu=100m \
+            --set database.cloudnativepg.extensionImage=localhost/devart-extension:test
+      - name: Complete a task, and read it through PostgREST
+        run: |
+          kubectl -n devart port-forward service/devart-api 8080 &
+          curl -fsS --retry 10 --retry-all-errors http://127.0.0.1:8080/readyz
+          ADMIN_PASSWORD=$(kubectl -n devart get secret devart-secrets -o jsonpath='{.data.ADMIN_PASSWORD}' | base64 -d) \
+            python3 tests/real/deploy/complete_task.py http://127.0.0.1:8080 --rest
+      - if: failure()
+        run: |
+          kubectl -n devart describe pods
+          kubectl -n devart logs -l app.kubernetes.io/name=devart --prefix --tail 100
+
+  publish:
+    if: github.ref_type == 'tag'
+    needs: [packages, compose, kind]
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with:
+          name: dist
+          path: dist
+      - uses: azure/setup-helm@v4
+      - name: Push the images
+        run: |
+          echo "$GH_TOKEN" | docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin
+          push() {
+            local image=ghcr.io/${GITHUB_REPOSITORY,,}/$1:${GITHUB_REF_NAME#v}${2:+-pg$2}
+            docker build -f "services/deploy/images/$1.Containerfile" --build-context packages=dist \
+              --build-arg "PG_MAJOR=${2:-}" -t "$image" services/deploy/images
+            docker push "$image"
+          }
+          push services
+          for major in 15 16 17 18; do push postgres "$major"; done
+          push extension 18
+          push supabase 17
+      - name: Create the release
+        run: |
+          helm package services/deploy/helm/devart --destination dist
+          (cd dist && sha256sum -- *.tgz >> SHA256SUMS)
+          gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --notes "See CHANGELOG.md."

@@ -1,0 +1,149 @@
+"""The chart in a real API server under Pod Security "restricted".
+
+There are no nodes, so the test runs the pods' commands itself, with the pods' variables.
+"""
+
+import base64
+import json
+import os
+import re
+
+import cluster
+from complete_task import complete_task
+from support import DEPLOY, PROGRAMS, VERSION, Scratch, free_port, is_ready, run, succeeds, tool
+
+CHART = DEPLOY / "helm/devart"
+IMAGE = "--set=image.repository=registry.example.org/devart"
+OPTIONAL = ("rabbitmq", "github", "telegram", "kubernetes")
+EVERYTHING = [
+    "--set=database.cloudnativepg.enabled=true,database.cloudnativepg.extensionImage=extension:1",
+    "--set=ingress.enabled=true,ingress.host=a.example.org,ingress.gatewayHost=b.example.org",
+    "--set=ingress.tlsSecret=tls,agentScalers.reviewer.capabilities={review,rust}",
+    '--set-json=networkPolicy.clients=[{"podSelector":{}}],defaults.env={"OUTBOX_POLL_MS":2000000}',
+    *(f"--set=services.{name}.enabled=true" for name in OPTIONAL),
+]
+OWNER_PASSWORD = "with/odd:characters@#%"
+
+
+def check_values():
+    """Good values pass the linter, and bad ones are refused with their name."""
+    helm = tool("helm")
+    assert f"appVersion: {VERSION}" in run(helm, "show", "chart", CHART)
+    run(helm, "lint", "--strict", CHART, IMAGE, *EVERYTHING)
+    for values, error in {
+        "publicUrl=": "set either database.url or",
+        "database.url=postgresql://db/devart": "set database.existingSecret",
+        "database.url=postgresql://me:secret@db/devart": "/database/url",
+        "services.api.replica=3": "replica",
+        "database.cloudnativepg.instances=1": "instances",
+    }.items():
+        assert error in run(helm, "template", CHART, IMAGE, f"--set={values}", check=False), values
+
+
+def kubectl(*arguments, **options):
+    """Run kubectl in the namespace devart."""
+    cache = f"--cache-dir={scratch.path}/kubectl"
+    return run(tool("kubectl"), f"--kubeconfig={config}", cache, "-ndevart", *arguments, **options)
+
+
+def helm(*arguments):
+    """Run Helm in the namespace devart."""
+    return run(tool("helm"), f"--kubeconfig={config}", "-ndevart", *arguments)
+
+
+def objects(kind, release):
+    """Return a release's objects by component."""
+    listed = kubectl("get", kind, f"-lapp.kubernetes.io/instance={release}", "-ojson")
+    items = json.loads(listed)["items"]
+    return {it["metadata"]["labels"]["app.kubernetes.io/component"]: it for it in items}
+
+
+def container(workload):
+    """Return a workload's command and its environment, resolved as a kubelet does."""
+    [spec] = workload["spec"]["template"]["spec"]["containers"]
+    env = {}
+    for variable in spec["env"]:
+        if source := variable.get("valueFrom", {}).get("secretKeyRef"):
+            data = json.loads(kubectl("get", "secret", source["name"], "-ojson"))["data"]
+            env[variable["name"]] = base64.b64decode(data[source["key"]]).decode()
+        else:
+            env[variable["name"]] = re.sub(r"\$\((\w+)\)", lambda it: env[it[1]], variable["value"])
+    return [PROGRAMS / spec["command"][0], *spec["command"][1:]], env
+
+
+def check_cloudnativepg():
+    """With everything on, every pod is admitted, and an upgrade keeps the secrets."""
+    helm("install", "devart", CHART, IMAGE, *EVERYTHING)
+    deployments, job = objects("deployments", "devart"), objects("jobs", "devart")["migration"]
+    assert set(deployments) == {"api", "gateway", "realtime", "openai", "postgrest", *OPTIONAL}
+    for kind in ("services", "poddisruptionbudgets", "networkpolicies"):
+        assert set(objects(kind, "devart")) == set(deployments), kind
+    for workload in (*deployments.values(), job):
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "pod"}}
+        pod["spec"] = workload["spec"]["template"]["spec"]
+        kubectl("create", "--dry-run=server", "-f-", input=json.dumps(pod))
+    assert "violates PodSecurity" in kubectl("run", "plain", "--image=plain", check=False)
+
+    _, env = container(deployments["api"])
+    assert env["GATEWAY_URL"] == "https://b.example.org"
+    assert env["OUTBOX_POLL_MS"] == "2000000"
+    database = objects("clusters.postgresql.cnpg.io", "devart")["db"]["spec"]
+    assert database["postgresql"]["synchronous"]["dataDurability"] == "required"
+    [trigger] = objects("scaledobjects", "devart")["reviewer"]["spec"]["triggers"]
+    assert trigger["metadata"]["host"] == "devart-db-rw.devart.svc"
+
+    secret = objects("secrets", "devart")["secrets"]["data"]
+    helm("upgrade", "devart", CHART, IMAGE, *EVERYTHING, "--set=image.tag=next")
+    assert objects("secrets", "devart")["secrets"]["data"] == secret
+    assert objects("jobs", "devart")["migration"]["metadata"]["name"] != job["metadata"]["name"]
+    helm("uninstall", "devart")
+    assert objects("clusters.postgresql.cnpg.io", "devart")
+    return trigger["metadata"]["query"]
+
+
+def start_postgres():
+    """Start an empty database and return its URL."""
+    port, folder = free_port(), scratch.path / "postgres"
+    programs = run("pg_config", "--bindir")
+    run("install", "-d", "-opostgres", folder)
+    (folder / "password").write_text(OWNER_PASSWORD)
+    user = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=keep"]
+    options = ["-N", "-EUTF8", "--auth=scram-sha-256", f"--pwfile={folder}/password"]
+    run(*user, f"{programs}/initdb", *options, folder / "data", cwd=folder)
+    options = [f"-D{folder}/data", f"-k{folder}", f"-p{port}", "--wal_level=logical"]
+    scratch.start("postgres", *user, f"{programs}/postgres", *options, cwd=folder)
+    scratch.wait("postgres", lambda: succeeds("pg_isready", "-h127.0.0.1", f"-p{port}"))
+    return f"postgresql://127.0.0.1:{port}/postgres?sslmode=disable"
+
+
+def check_external_database(scaler_query):
+    """With an existing Secret and an external database, the Job and the services work."""
+    url = start_postgres()
+    owner = ["--from-literal=username=postgres", f"--from-literal=password={OWNER_PASSWORD}"]
+    kubectl("create", "secret", "generic", "owner", *owner)
+    values = f"database.url={url},database.existingSecret=owner,existingSecret=devart-secrets"
+    helm("install", "external", CHART, IMAGE, f"--set={values}")
+    assert not objects("secrets", "external")
+
+    command, job = container(objects("jobs", "external")["migration"])
+    run(*command, env=job, cwd=scratch.path)
+    for name in ("realtime", "gateway", "api"):
+        command, env = container(objects("deployments", "external")[name])
+        bind = f"127.0.0.1:{free_port()}"
+        env = {key: re.sub(r"//[\w.-]+\.svc:", "//127.0.0.1:", it) for key, it in env.items()}
+        scratch.start(name, *command, env={**env, f"{name.upper()}_BIND": bind})
+        scratch.wait(name, lambda bind=bind: is_ready(f"http://{bind}"))
+    complete_task(f"http://{bind}", job["ADMIN_EMAIL"], job["ADMIN_PASSWORD"])
+
+    scaler = {**os.environ, "PGUSER": "devart_scaler", "PGPASSWORD": job["DEVART_PASSWORD_SCALER"]}
+    assert run("psql", url, "-XAtc", scaler_query, env=scaler) == "0"
+
+
+check_values()
+with Scratch() as scratch:
+    config = cluster.start(scratch)
+    run(tool("kubectl"), f"--kubeconfig={config}", "apply", "-k", DEPLOY / "kubernetes")
+    kubectl("label", "namespace", "devart", "pod-security.kubernetes.io/enforce=restricted")
+    # A controller would create this one.
+    kubectl("create", "serviceaccount", "default")
+    check_external_database(check_cloudnativepg())

@@ -1,0 +1,40 @@
+"""Usage: complete_task.py API_URL. Signs in as ADMIN_EMAIL and takes a task through its life.
+
+The release workflow runs this against Compose and kind too. With --rest it also reads the task
+through PostgREST.
+"""
+
+import json
+import os
+import sys
+import urllib.request
+import uuid
+
+
+def complete_task(api, email, password, *, rest=False):
+    """Create an agent and a task, then claim and complete the task."""
+
+    def call(path, token=None, body=None):
+        headers = {"content-type": "application/json", "accept-profile": "devart"}
+        if token:
+            headers["authorization"] = f"Bearer {token}"
+        data = None if body is None else json.dumps(body).encode()
+        with urllib.request.urlopen(urllib.request.Request(api + path, data, headers)) as response:
+            return json.load(response)
+
+    login = {"email": email, "password": password}
+    admin = call("/auth/v1/token?grant_type=password", body=login)["access_token"]
+    name = f"smoke-{uuid.uuid4().hex[:8]}"
+    key = call("/api/agents", admin, {"name": name, "capabilities": [name]})["api_key"]
+    task = call("/api/tasks", admin, {"title": name, "required_capabilities": [name]})["id"]
+    [claim] = call("/api/tasks/claim", key, {"max_tasks": 1, "wait_seconds": 20})
+    result = {"lease_token": claim["lease_token"], "result": {"answer": 42}}
+    call(f"/api/tasks/{task}/complete", key, result)
+    assert call(f"/api/tasks/{task}", admin)["result"] == {"answer": 42}
+    if rest:
+        assert call(f"/rest/v1/tasks?select=title&id=eq.{task}", admin) == [{"title": name}]
+
+
+if __name__ == "__main__":
+    admin_email = os.environ.get("ADMIN_EMAIL", "admin@devart.local")
+    complete_task(sys.argv[1], admin_email, os.environ["ADMIN_PASSWORD"], rest="--rest" in sys.argv)

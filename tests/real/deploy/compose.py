@@ -1,0 +1,34 @@
+"""The Compose file is valid, has no default secret, and gives each service only its own."""
+
+import json
+
+from support import Scratch, run, tool
+
+with Scratch() as scratch:
+    project = scratch.compose()
+    config = [tool("docker-compose"), "--profile=*", "config", "--format=json"]
+    assert "run ./generate-secrets first" in run(*config, cwd=project, check=False)
+
+    file = project / ".env"
+    file.write_text("ADMIN_PASSWORD=chosen-by-hand")
+    run(project / "generate-secrets")
+    first = file.read_text()
+    run(project / "generate-secrets")
+    assert file.read_text() == first
+    secrets = dict(line.split("=") for line in first.splitlines())
+    assert secrets["ADMIN_PASSWORD"] == "chosen-by-hand"
+    assert len(set(secrets.values())) == len(secrets)
+
+    services = json.loads(run(*config, cwd=project))["services"]
+
+    def holders(secret):
+        """Return the services that are given a secret."""
+        return {name for name, it in services.items() if secrets[secret] in json.dumps(it)}
+
+    assert holders("POSTGRES_PASSWORD") == {"postgres", "init", "cli"}
+    assert holders("SUPABASE_JWT_SECRET") == {"api", "realtime", "postgrest", "cli"}
+    for secret in secrets:
+        if secret.startswith("DEVART_PASSWORD_"):
+            assert {"init"} < holders(secret), secret
+    published = [port for service in services.values() for port in service.get("ports", [])]
+    assert {port["host_ip"] for port in published} == {"127.0.0.1"}

@@ -1,0 +1,61 @@
+"""Images and containers without a daemon or a registry. Needs root."""
+
+import shutil
+
+from support import CACHE, DEPLOY, run
+
+BASE = "localhost/base"
+POSTGRES = "/usr/lib/postgresql/15/bin"
+
+
+def debian_root():
+    """Return an archive of Debian 12 with PostgreSQL 15 and nothing else."""
+    if not (shutil.which("buildah") and shutil.which("mmdebstrap")):
+        run("apt-get", "update")
+        run("apt-get", "install", "-y", "--no-install-recommends", "buildah", "mmdebstrap", "crun")
+    archive = CACHE / "deploy/bookworm.tar"
+    if not archive.exists():
+        archive.parent.mkdir(parents=True, exist_ok=True)
+        part = archive.with_suffix(".part.tar")
+        include = "--include=postgresql-15,ca-certificates"
+        run("mmdebstrap", "--mode=root", "--variant=apt", include, "bookworm", part)
+        part.rename(archive)
+    return archive
+
+
+class Containers:
+    """A buildah store of one test, with the base image in it."""
+
+    def __init__(self, scratch):
+        self.buildah = [
+            *("env", "BUILDAH_ISOLATION=chroot", "buildah", "--storage-driver=vfs"),
+            *(f"--root={scratch.path}/storage", f"--runroot={scratch.path}/run"),
+        ]
+        archive = debian_root()
+        self.debian = self.create("scratch")
+        run(*self.buildah, "add", self.debian, archive, "/")
+
+    def commit_base(self):
+        """Make the Debian root the image that others are built on."""
+        run(*self.buildah, "commit", "--rm", "--disable-compression", self.debian, BASE)
+
+    def create(self, image):
+        """Create a container and return its name."""
+        return run(*self.buildah, "from", "--pull-never", image)
+
+    def build(self, name, packages):
+        """Build one of the Containerfiles and return a container of it."""
+        arguments = [f"BASE_IMAGE={BASE}", f"UNPACK_IMAGE={BASE}", "PG_MAJOR=15"]
+        run(
+            *(*self.buildah, "build", "--pull-never", f"--tag=localhost/{name}"),
+            *(f"--build-arg={argument}" for argument in arguments),
+            f"--build-context=packages={packages}",
+            f"--file={DEPLOY}/images/{name}.Containerfile",
+            DEPLOY / "images",
+        )
+        return self.create(f"localhost/{name}")
+
+    def command(self, container, *options, env=None):
+        """Return the prefix that runs a command in a container."""
+        variables = [f"--env={name}={value}" for name, value in (env or {}).items()]
+        return [*self.buildah, "run", *options, *variables, container, "--"]

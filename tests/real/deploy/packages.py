@@ -1,0 +1,79 @@
+"""The packages in a clean Debian root: `devart init`, then a crashed agent that pays only once."""
+
+import os
+
+from containers import POSTGRES, Containers
+from support import VERSION, Scratch, free_port, is_ready, run, succeeds
+
+AGENT = """
+import os
+from devart import AgentSDK
+from openai import OpenAI
+
+def handle(task):
+    messages = [{"role": "user", "content": task.title}]
+    reply = OpenAI(**sdk.gateway(task)).chat.completions.create(model="mock", messages=messages)
+    if task.attempt == 1:
+        os._exit(1)
+    return reply.choices[0].message.content
+
+with AgentSDK.from_env() as sdk:
+    sdk.start_consuming(handle, max_tasks=1)
+"""
+
+with Scratch() as scratch:
+    dist = scratch.pack()
+    run("sha256sum", "--check", "SHA256SUMS", cwd=dist)
+    containers = Containers(scratch)
+    port, api, gateway, provider = (free_port() for _ in range(4))
+    url = f"postgresql://postgres:owner-password@127.0.0.1:{port}/devart"
+    root = containers.command(containers.debian, f"--volume={dist}:/dist", env={"DATABASE_URL": url})
+    postgres = containers.command(containers.debian, "--user=postgres")
+
+    run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")
+    run(*root, "sh", "-c", "tar -xf /dist/*.tar.gz -C /opt --strip-components=1")
+    assert run(*root, "/opt/bin/devart", "--version") == f"devart {VERSION}"
+
+    scratch.start(
+        *("postgres", *postgres, f"{POSTGRES}/postgres", f"--port={port}"),
+        "--config-file=/etc/postgresql/15/main/postgresql.conf",
+        *("--shared_preload_libraries=pg_devart", "--devart.database=devart", "--ssl=off"),
+    )
+    scratch.wait("postgres", lambda: succeeds(*postgres, "pg_isready", f"--port={port}"))
+    run(*postgres, "psql", f"-p{port}", "-c", "alter role postgres password 'owner-password'")
+    run(*postgres, "createdb", f"-p{port}", "-EUTF8", "-Ttemplate0", "devart")
+    run(*root, "devart", "init", f"--gateway-url=http://127.0.0.1:{gateway}")
+
+    # Each unit names a program and an environment file that exist.
+    units = "/usr/lib/systemd/system/devart-*.service"
+    run(*root, "sh", "-c", f"sed -n 's/^EnvironmentFile=//p' {units} | xargs ls")
+    run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | xargs which")
+
+    scratch.start("provider", *root, "devart", "stand-in", "mock-provider", f"--port={provider}")
+    for name, bind in {"api": api, "gateway": gateway}.items():
+        script = (
+            f"set -a; . /etc/devart/{name}.env; {name.upper()}_BIND=127.0.0.1:{bind};"
+            f" GATEWAY_PROVIDER_MOCK_URL=http://127.0.0.1:{provider}; exec devart-{name}"
+        )
+        scratch.start(name, *root, "sh", "-c", script)
+        scratch.wait(name, lambda bind=bind: is_ready(f"http://127.0.0.1:{bind}"))
+
+    def sql(statement):
+        """Run a statement as the owner and return its rows."""
+        return run(*root, "psql", url, "-XAtc", statement)
+
+    prices = ["--input-price=1", "--output-price=4", "--budget=5/day"]
+    run(*root, "devart", "model", "add", "mock", "--provider=mock", *prices)
+    key = run(*root, "devart", "agent", "register", "first", "--capability=chat")
+    sql("select devart.create_task('Hello', required_capabilities => '{chat}')")
+
+    python = scratch.venv("agent", f"{next(dist.glob('*.whl'))}[openai]")
+    env = {**os.environ, "DEVART_API_URL": f"http://127.0.0.1:{api}", "DEVART_API_KEY": key}
+    run(python, "-c", AGENT, env=env, check=False, timeout=600)
+    run(python, "-c", AGENT, env=env, timeout=600)
+
+    assert "mock reply" in sql("select result from devart.tasks")
+    calls = sql("select attempt, replayed, cost_usd > 0 from devart.model_calls order by attempt")
+    assert calls.split() == ["1|f|t", "2|t|f"], calls
+    assert sql("select count(*) from devart.audit_budgets()") == "0"
+    run(*root, "apt-get", "remove", "-y", "devart")
