@@ -44,6 +44,8 @@ nav:
       - performance.md
   - Operations:
       - operations/deploy.md
+      - operations/compose.md
+      - operations/helm.md
       - operations/upgrade.md
       - operations/backup.md
       - operations/monitoring.md

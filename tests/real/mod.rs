@@ -1,5 +1,6 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
+mod deploy;
 mod gateway;
 mod llama;
 mod rabbitmq;

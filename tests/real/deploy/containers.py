@@ -28,10 +28,11 @@ class Containers:
 
     def __init__(self, scratch):
         self.buildah = [
-            *("env", "BUILDAH_ISOLATION=chroot", "buildah", "--storage-driver=vfs"),
+            *("env", "BUILDAH_ISOLATION=chroot", "buildah"),
             *(f"--root={scratch.path}/storage", f"--runroot={scratch.path}/run"),
         ]
         archive = debian_root()
+        scratch.callback(run, *self.buildah, "rm", "--all")
         self.debian = self.create("scratch")
         run(*self.buildah, "add", self.debian, archive, "/")
 

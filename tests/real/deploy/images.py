@@ -35,7 +35,9 @@ with Scratch() as scratch:
     scratch.start("postgres", *postgres, f"{POSTGRES}/postgres", "-D", data, f"--port={port}")
     scratch.wait("postgres", lambda: succeeds(*postgres, "pg_isready", f"--port={port}"))
     run(*postgres, "sh", "-c", f"createdb -p{port} $POSTGRES_DB")
-    assert run(*postgres, "psql", f"-p{port}", "-Atc", "show shared_preload_libraries") == "pg_devart"
+    assert (
+        run(*postgres, "psql", f"-p{port}", "-Atc", "show shared_preload_libraries") == "pg_devart"
+    )
 
     services = containers.build("services", dist)
     assert run(*containers.command(services), "id", "-u") == "10001"

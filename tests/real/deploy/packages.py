@@ -27,7 +27,9 @@ with Scratch() as scratch:
     containers = Containers(scratch)
     port, api, gateway, provider = (free_port() for _ in range(4))
     url = f"postgresql://postgres:owner-password@127.0.0.1:{port}/devart"
-    root = containers.command(containers.debian, f"--volume={dist}:/dist", env={"DATABASE_URL": url})
+    root = containers.command(
+        containers.debian, f"--volume={dist}:/dist", env={"DATABASE_URL": url}
+    )
     postgres = containers.command(containers.debian, "--user=postgres")
 
     run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")

@@ -81,7 +81,9 @@ class Scratch(contextlib.ExitStack):
             time.sleep(0.5)
 
     def pack(self):
-        """Pack the current build and return the packages' directory."""
+        """Return the directory of the packages: TEST_DIST, or else the current build, packed."""
+        if "TEST_DIST" in os.environ:
+            return Path(os.environ["TEST_DIST"]).resolve()
         run(DEPLOY / "packages/pack", self.path / "dist", env={**os.environ, "DEVART_PG": "15"})
         return self.path / "dist"
 
