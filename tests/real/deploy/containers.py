@@ -42,7 +42,10 @@ class Containers:
 
     def create(self, image):
         """Create a container and return its name."""
-        return run(*self.buildah, "from", "--pull-never", image)
+        container = run(*self.buildah, "from", "--pull-never", image)
+        # Servers run in their own mount namespaces, which must share this one mount.
+        run(*self.buildah, "mount", container)
+        return container
 
     def build(self, name, packages):
         """Build one of the Containerfiles and return a container of it."""

@@ -24,7 +24,9 @@ with Scratch() as scratch:
 
     # The base image here has no entrypoint, so the test creates the cluster.
     port = free_port()
-    postgres = containers.command(containers.build("postgres", dist), "--user=postgres")
+    postgres = containers.command(
+        containers.build("postgres", dist), "--user=postgres", env={"PGHOST": "/tmp"}
+    )
     project = scratch.compose()
     run(project / "generate-secrets")
     compose = json.loads(run(tool("docker-compose"), "config", "--format=json", cwd=project))
@@ -32,7 +34,9 @@ with Scratch() as scratch:
     data = "/var/lib/postgresql/cluster"
     initdb = f"{POSTGRES}/initdb -N -EUTF8 --auth-host=scram-sha-256 --pwfile=<(echo {password})"
     run(*postgres, "bash", "-c", f"{initdb} {data}")
-    scratch.start("postgres", *postgres, f"{POSTGRES}/postgres", "-D", data, f"--port={port}")
+    scratch.start(
+        "postgres", *postgres, f"{POSTGRES}/postgres", "-k/tmp", "-D", data, f"--port={port}"
+    )
     scratch.wait("postgres", lambda: succeeds(*postgres, "pg_isready", f"--port={port}"))
     run(*postgres, "sh", "-c", f"createdb -p{port} $POSTGRES_DB")
     assert (

@@ -30,14 +30,14 @@ with Scratch() as scratch:
     root = containers.command(
         containers.debian, f"--volume={dist}:/dist", env={"DATABASE_URL": url}
     )
-    postgres = containers.command(containers.debian, "--user=postgres")
+    postgres = containers.command(containers.debian, "--user=postgres", env={"PGHOST": "/tmp"})
 
     run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")
     run(*root, "sh", "-c", "tar -xf /dist/*.tar.gz -C /opt --strip-components=1")
     assert run(*root, "/opt/bin/devart", "--version") == f"devart {VERSION}"
 
     scratch.start(
-        *("postgres", *postgres, f"{POSTGRES}/postgres", f"--port={port}"),
+        *("postgres", *postgres, f"{POSTGRES}/postgres", "-k/tmp", f"--port={port}"),
         "--config-file=/etc/postgresql/15/main/postgresql.conf",
         *("--shared_preload_libraries=pg_devart", "--devart.database=devart", "--ssl=off"),
     )
