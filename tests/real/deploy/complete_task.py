@@ -14,22 +14,25 @@ import uuid
 def complete_task(api, email, password, *, rest=False):
     """Create an agent and a task, then claim and complete the task."""
 
-    def call(path, token=None, body=None):
+    def call(path, token=None, body=None, method=None):
         headers = {"content-type": "application/json", "accept-profile": "devart"}
-        if token:
+        if token and token.startswith("dva_"):
+            headers["x-agent-key"] = token
+        elif token:
             headers["authorization"] = f"Bearer {token}"
         data = None if body is None else json.dumps(body).encode()
-        with urllib.request.urlopen(urllib.request.Request(api + path, data, headers)) as response:
+        request = urllib.request.Request(api + path, data, headers, method=method)
+        with urllib.request.urlopen(request) as response:
             return json.load(response)
 
     login = {"email": email, "password": password}
     admin = call("/auth/v1/token?grant_type=password", body=login)["access_token"]
     name = f"smoke-{uuid.uuid4().hex[:8]}"
-    key = call("/api/agents", admin, {"name": name, "capabilities": [name]})["api_key"]
+    key = call("/api/agents/register", admin, {"name": name, "capabilities": [name]})["api_key"]
     task = call("/api/tasks", admin, {"title": name, "required_capabilities": [name]})["id"]
-    [claim] = call("/api/tasks/claim", key, {"max_tasks": 1, "wait_seconds": 20})
-    result = {"lease_token": claim["lease_token"], "result": {"answer": 42}}
-    call(f"/api/tasks/{task}/complete", key, result)
+    [claim] = call("/api/tasks/claim", key, {"max_tasks": 1, "wait_seconds": 20})["items"]
+    result = {"status": "DONE", "lease_token": claim["lease_token"], "result": {"answer": 42}}
+    call(f"/api/tasks/{task}/status", key, result, "PUT")
     assert call(f"/api/tasks/{task}", admin)["result"] == {"answer": 42}
     if rest:
         assert call(f"/rest/v1/tasks?select=title&id=eq.{task}", admin) == [{"title": name}]
