@@ -21,6 +21,7 @@ nav:
       - guides/typescript.md
       - guides/tasks.md
       - guides/steps.md
+      - guides/logs.md
       - guides/budgets.md
       - guides/costs.md
       - guides/approvals.md
@@ -46,6 +47,7 @@ nav:
       - operations/deploy.md
       - operations/compose.md
       - operations/helm.md
+      - operations/sizing.md
       - operations/upgrade.md
       - operations/backup.md
       - operations/monitoring.md

@@ -72,3 +72,23 @@ test("tasks and the ledger are filtered by a preset or a custom range", async ()
     await row(text).first().waitFor();
   }
 });
+
+test("a running task's log is followed until it is cut", async () => {
+  const id = sql("select id from devart.create_task('Crawl the site')");
+  const lease = sql(`select s.lease_token from devart.agents a, devart.start_task('${id}', a.id) s`);
+  sql(`select devart.extend_lease('${id}', '${lease}', 3600)`);
+  const append = (lines) => sql(`select devart.append_task_logs('${id}', '${lease}', ${lines})`);
+  await page.goto(`/tasks/${id}?task=logs`);
+  await page.getByText("Nothing has been logged").waitFor();
+  const log = page.getByRole("log", { name: "Logs" });
+  append("array['<b>first</b>']");
+  await log.getByText("<b>first</b>").waitFor();
+  append("array['second']");
+  await log.getByText("second").waitFor();
+  assert.equal(await log.getByText("<b>first</b>").count(), 1);
+  // The log is almost full, without megabytes for the browser to draw.
+  sql(`update devart.task_logs set total_bytes = 8 * 1048576 where task_id = '${id}' and seq = 2`);
+  append("array['too much']");
+  await log.getByText("[log truncated").waitFor();
+  await page.getByText("The log is full.").waitFor();
+});

@@ -82,6 +82,8 @@ suites! {
         "sdk" ["tests/test_service_names.py", "tests/test_step_order.py"]
     the_sdk_calls_models_through_the_gateway:
         "sdk" ["tests/test_gateway.py"]
+    the_sdk_writes_task_logs:
+        "sdk" ["tests/test_task_logs.py"]
     the_sdk_hears_of_stops:
         "sdk" ["tests/test_should_stop.py"]
     the_sdk_bounds_its_calls_and_works_with_an_older_api:

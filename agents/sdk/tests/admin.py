@@ -74,6 +74,10 @@ class Admin:
         steps = self._send("GET", f"/api/tasks/{task_id}/steps")["items"]
         return {step["key"] for step in steps if step["status"] == "DONE"}
 
+    def logs(self, task_id: str) -> list[tuple[str, str]]:
+        lines = self._send("GET", f"/api/tasks/{task_id}/logs")["items"]
+        return [(line["level"], line["message"]) for line in lines]
+
     def charges(self, task_id: str) -> list[tuple[str, Decimal]]:
         charges = self._send("GET", f"/api/tasks/{task_id}/events")["charges"]
         return [(charge["kind"], Decimal(charge["amount_usd"])) for charge in charges]

@@ -62,6 +62,7 @@ from devart.spend import Spend
 from devart.steps import Step
 from devart.stops import Stop
 from devart.task_in_hand import NO_TASK
+from devart.task_logs import TaskLogHandler
 from devart.task_threads import TaskThreads
 from devart.version import VERSION as __version__
 from devart.worker import Worker
@@ -105,6 +106,7 @@ __all__ = [
     "Task",
     "TaskDeclined",
     "TaskFailed",
+    "TaskLogHandler",
     "TaskRecord",
     "TaskState",
     "TaskStopped",

@@ -191,6 +191,7 @@ class AsyncAgentSDK:
     task = _in_thread(AgentSDK.task)
     task_token = _in_thread(AgentSDK.task_token)
     needs_approval = _in_thread(AgentSDK.needs_approval)
+    append_logs = _in_thread(AgentSDK.append_logs)
     heartbeat = _in_thread(AgentSDK.heartbeat)
     reserve = _in_thread(AgentSDK.reserve)
     settle = _in_thread(AgentSDK.settle)

@@ -25,6 +25,8 @@ from devart._core.text import storable
 from devart._core.threads import in_thread
 from devart._core.usd import exact_usd
 from devart._github.reviews import Reviews
+from devart._logs.append import TaskLogs
+from devart._logs.buffer import buffers
 from devart._money.gateway import Gateway
 from devart._money.late_settlements import LateSettlements
 from devart._money.money import Money
@@ -58,7 +60,7 @@ _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
-class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake):
+class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs):
     """An agent's HTTP connection to devart. Thread-safe.
 
     Every call is safe to repeat and is retried with backoff when no response arrives. Any method
@@ -630,6 +632,7 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         *,
         read: Callable[[Any], Any] = lambda answer: answer,
     ) -> Any:
+        buffers.flush_before(path, body)
         return self._transport.request(
             method, path, body, patience or self._patience, headers or {}, read
         )

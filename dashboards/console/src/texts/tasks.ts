@@ -196,10 +196,16 @@ export const texts = {
   sandboxes: "Sandboxes",
   tabs: {
     timeline: "Timeline",
+    logs: "Logs",
     data: "Data",
     messages: "Deliveries",
     costs: "Costs",
     history: "History",
+  },
+  logs: {
+    none: "Nothing has been logged for this task.",
+    earlier: "Show earlier lines",
+    truncated: "The log is full. Later lines were dropped.",
   },
   timeline: "Task timeline",
   noTimeline: "No activity yet.",

@@ -286,6 +286,7 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
         (r"/api/tasks/[^/]+/steps/([^/]+)/complete", Rehearsal._complete_step),
         (r"/api/tasks/[^/]+/steps/([^/]+)/fail", Rehearsal._fail_step),
         (r"/api/tasks/[^/]+/wait", Rehearsal._wait),
+        (r"/api/tasks/[^/]+/logs", lambda *_: {"truncated": False}),
         (r"/api/events", Rehearsal._emit),
         (r"/api/approvals", Rehearsal._ask),
         (r"/api/approvals/([^/]+)/use", Rehearsal._use),

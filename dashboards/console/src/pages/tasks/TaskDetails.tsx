@@ -6,6 +6,7 @@ import { Costs } from "./Costs";
 import { Data } from "./Data";
 import { Errors } from "./Errors";
 import { History } from "./History";
+import { Logs } from "./Logs";
 import { Messages } from "./Messages";
 import { PullRequest } from "./PullRequest";
 import { Sandboxes } from "./Sandboxes";
@@ -51,6 +52,7 @@ export default function TaskDetails({ id }: DetailsProps) {
             param="task"
             tabs={[
               { id: "timeline", label: texts.tabs.timeline, content: <Timeline taskId={id} /> },
+              { id: "logs", label: texts.tabs.logs, content: <Logs key={found.id} task={found} /> },
               { id: "data", label: texts.tabs.data, content: <Data task={found} /> },
               { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
               { id: "costs", label: texts.tabs.costs, content: <Costs taskId={id} /> },
