@@ -14,7 +14,9 @@ use crate::support::queue::create;
 async fn lists_and_single_runs_tell_what_was_charged_after_their_end() -> Result<()> {
     let world = World::create().await?;
     let owner = &world.db.owner;
-    let api = Api::start(&world.db).await?;
+    // The test runs maintenance itself. The API's would lock the run when the test ends it.
+    let no_maintenance = [("API_MAINTAIN_INTERVAL_MS", "0")];
+    let api = Api::start_with(&world.db.authenticator_url(), &no_maintenance).await?;
     let people = api.client(world.db.person("supervisor").await?);
     let model = service(owner, "model", "100").await?;
     let run_id = world.run(json!([template("a", json!({}))])).await?;
