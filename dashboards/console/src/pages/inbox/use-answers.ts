@@ -21,7 +21,7 @@ interface Outcome {
 export function useAnswers(onAnswered: (item: InboxItem, outcomes: ReadonlySet<string>) => void) {
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map());
   const [last, setLast] = useState<string | null>(null);
-  const openedAt = useRef(0);
+  const openedAt = useRef(-Infinity);
   const confirm = useConfirm();
   const action = useAction<Answer>({
     run: send,
