@@ -183,6 +183,8 @@ enum Agent {
         #[arg(long = "capability", value_parser = names::name)]
         capabilities: Vec<String>,
     },
+    /// Run a command, or a coding agent such as Codex, for each task
+    Run(devart_runner::Options),
 }
 
 fn main() -> ExitCode {
@@ -246,6 +248,10 @@ async fn run(command: Command) -> Result<()> {
         Command::Token { role, hours } => print(token::make(&Layout::find()?, role, hours).await),
         Command::Agent(Agent::Register { name, capabilities }) => {
             print(agent::register(&name, &capabilities).await)
+        }
+        Command::Agent(Agent::Run(options)) => {
+            let url = std::env::var("DEVART_API_URL")?;
+            devart_runner::run(options, &url, agent::register).await
         }
         Command::User(command) => user::run(command).await,
         Command::Model(command) => model::run(command).await,

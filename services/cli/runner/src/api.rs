@@ -1,0 +1,124 @@
+//! Calls to the HTTP API as an agent.
+
+use std::fmt;
+use std::time::Duration;
+
+use anyhow::Result;
+use devart_kit::http_client;
+use reqwest::{Client, Method};
+use serde_json::Value;
+use tokio::time::{Instant, sleep};
+use uuid::Uuid;
+
+/// Longer than a claim waits for a task.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
+/// Outlasts a restart of the API or the database.
+const RETRY_FOR: Duration = Duration::from_secs(120);
+
+/// A request that did not succeed.
+#[derive(Debug)]
+pub struct Failure {
+    /// None if there was no response.
+    pub status: Option<u16>,
+    pub code: String,
+    detail: String,
+}
+
+impl Failure {
+    /// Whether the same request may succeed later.
+    pub fn is_temporary(&self) -> bool {
+        self.code != "no_gateway" && matches!(self.status, None | Some(408 | 429 | 500..))
+    }
+
+    /// Whether the task no longer belongs to this attempt.
+    pub fn is_lease_lost(&self) -> bool {
+        matches!(self.status, Some(401 | 403 | 404 | 409))
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.detail)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+/// The API and an agent's key.
+#[derive(Clone)]
+pub struct Api {
+    client: Client,
+    pub url: String,
+    key: String,
+}
+
+impl Api {
+    pub fn new(url: &str, key: &str) -> Result<Self> {
+        let client = http_client::toward(url)?.timeout(REQUEST_TIMEOUT).build()?;
+        Ok(Self {
+            client,
+            url: url.trim_end_matches('/').to_owned(),
+            key: key.trim().to_owned(),
+        })
+    }
+
+    pub async fn get(&self, path: &str) -> Result<Value, Failure> {
+        self.send(Method::GET, path, None, None).await
+    }
+
+    /// Sends a request, and repeats it with the same idempotency key while the API is unavailable.
+    pub async fn change(&self, method: Method, path: &str, body: &Value) -> Result<Value, Failure> {
+        let (key, deadline) = (Some(Uuid::new_v4()), Instant::now() + RETRY_FOR);
+        loop {
+            match self.send(method.clone(), path, Some(body), key).await {
+                Err(failure) if failure.is_temporary() && Instant::now() < deadline => {
+                    sleep(Duration::from_secs(1)).await;
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    /// Sends a request once. An empty response is null.
+    pub async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+        idempotency_key: Option<Uuid>,
+    ) -> Result<Value, Failure> {
+        let url = &self.url;
+        let mut request = self.client.request(method, format!("{url}{path}"));
+        request = request.header("X-Agent-Key", &self.key);
+        if let Some(body) = body {
+            request = request.json(body);
+        }
+        if let Some(key) = idempotency_key {
+            request = request.header("Idempotency-Key", key.to_string());
+        }
+        let unreachable = |error: reqwest::Error| Failure {
+            status: None,
+            code: String::new(),
+            detail: format!(
+                "cannot reach the API at {url}: {}",
+                anyhow::Error::new(error).root_cause()
+            ),
+        };
+        let response = request.send().await.map_err(unreachable)?;
+        let status = response.status();
+        let bytes = response.bytes().await.map_err(unreachable)?;
+        let body = serde_json::from_slice::<Value>(&bytes).ok();
+        if status.is_success() && (body.is_some() || bytes.is_empty()) {
+            return Ok(body.unwrap_or_default());
+        }
+        let problem = body.unwrap_or_default();
+        let foreign = || format!("{url} responded {status}, but not as devart's API does");
+        Err(Failure {
+            status: Some(status.as_u16()),
+            code: problem["code"].as_str().unwrap_or_default().to_owned(),
+            detail: problem["detail"]
+                .as_str()
+                .map_or_else(foreign, str::to_owned),
+        })
+    }
+}

@@ -1,0 +1,69 @@
+//! What the command sees of the runner's environment. Secrets go by many names, so only listed
+//! variables are inherited.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+
+pub type Variables = BTreeMap<String, String>;
+
+const INHERITED: [&str; 16] = [
+    "HOME",
+    "HTTPS_PROXY",
+    "HTTP_PROXY",
+    "LANG",
+    "LOGNAME",
+    "NODE_EXTRA_CA_CERTS",
+    "NO_PROXY",
+    "PATH",
+    "REQUESTS_CA_BUNDLE",
+    "SHELL",
+    "SSL_CERT_DIR",
+    "SSL_CERT_FILE",
+    "TMPDIR",
+    "TZ",
+    "USER",
+    "VIRTUAL_ENV",
+];
+
+/// With these the command could act as the agent, or spend outside the budgets.
+const WITHHELD: [&str; 4] = [
+    "ANTHROPIC_API_KEY",
+    "ANTHROPIC_AUTH_TOKEN",
+    "DEVART_API_KEY",
+    "OPENAI_API_KEY",
+];
+
+/// The variables that every command inherits.
+pub fn inherited() -> Variables {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .filter(|(name, _)| {
+            name.starts_with("LC_") || INHERITED.iter().any(|it| it.eq_ignore_ascii_case(name))
+        })
+        .collect()
+}
+
+/// The variables of `--env`.
+pub fn passed(options: &[String]) -> Result<Variables> {
+    let variable = |option: &String| {
+        let (name, value) = match option.split_once('=') {
+            Some((name, value)) => (name, Some(value.to_owned())),
+            None => (option.as_str(), std::env::var(option).ok()),
+        };
+        ensure!(
+            !WITHHELD.contains(&name),
+            "--env {name}: the command gets a token for its task instead of this key"
+        );
+        let value = value.with_context(|| format!("--env {name}: the variable is not set"))?;
+        Ok((name.to_owned(), value))
+    };
+    options.iter().map(variable).collect()
+}
+
+/// Keeps other processes of this user from reading the runner's environment in `/proc`.
+pub fn hide_own() -> Result<()> {
+    #[cfg(target_os = "linux")]
+    nix::sys::prctl::set_dumpable(false)?;
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! Which agent the runner is: the one of `DEVART_API_KEY`, or one that it registered itself.
+
+use std::fs::{DirBuilder, OpenOptions};
+use std::io::Write;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use devart_common::{random, say};
+use sha2::{Digest, Sha256};
+
+use crate::api::{Api, Failure};
+
+/// Returns a client whose key the API has accepted.
+pub async fn connect(
+    url: &str,
+    capabilities: &[String],
+    program: &str,
+    register: impl AsyncFnOnce(&str, &[String]) -> Result<String>,
+) -> Result<Api> {
+    if let Some(key) = variable("DEVART_API_KEY") {
+        let api = Api::new(url, &key)?;
+        let checked = check(&api, capabilities).await;
+        return checked.map(|()| api).context("using DEVART_API_KEY");
+    }
+    let file = key_file(url, capabilities, program)?;
+    if let Ok(key) = std::fs::read_to_string(&file) {
+        let api = Api::new(url, &key)?;
+        let is_unknown = |it: &Failure| it.status == Some(401);
+        match check(&api, capabilities).await {
+            Err(error) if error.downcast_ref().is_some_and(is_unknown) => (),
+            checked => {
+                let context = || format!("using the agent key in {}", file.display());
+                return checked.map(|()| api).with_context(context);
+            }
+        }
+    }
+    let name = format!("{program}-{}", random::word(6).to_lowercase());
+    let key = register(&name, capabilities)
+        .await
+        .context("DEVART_API_KEY is not set, and an agent could not be registered")?;
+    store(&file, &key).with_context(|| format!("writing {}", file.display()))?;
+    say!(
+        "Registered the agent {name}. Its key is in {}.",
+        file.display()
+    );
+    let api = Api::new(url, &key)?;
+    check(&api, capabilities).await.map(|()| api)
+}
+
+/// Capabilities belong to the agent's registration, so a missing one would only mean silence.
+async fn check(api: &Api, capabilities: &[String]) -> Result<()> {
+    let me = api.get("/api/me").await?;
+    let id = me["id"]
+        .as_str()
+        .context("the API did not name the agent")?;
+    let agent = api.get(&format!("/api/agents/{id}")).await?;
+    let name = agent["name"].as_str().unwrap_or(id);
+    let registered = agent["capabilities"].as_array();
+    for capability in capabilities {
+        ensure!(
+            registered.is_some_and(|all| all.iter().any(|it| it == capability.as_str())),
+            "the agent {name} does not have the capability {capability}; it has {}",
+            agent["capabilities"]
+        );
+    }
+    say!(
+        "Running as {name} at {}, with capabilities {}.",
+        api.url,
+        agent["capabilities"]
+    );
+    Ok(())
+}
+
+/// The same command line at the same address is the same agent after a restart.
+fn key_file(url: &str, capabilities: &[String], program: &str) -> Result<PathBuf> {
+    let config = variable("XDG_CONFIG_HOME")
+        .map(PathBuf::from)
+        .or_else(|| Some(Path::new(&variable("HOME")?).join(".config")))
+        .context("set DEVART_API_KEY, or HOME so that a new agent's key can be stored")?;
+    let digest = Sha256::digest(format!("{url} {}", capabilities.join(" ")));
+    let name = format!("{program}-{}.key", hex::encode(&digest[..6]));
+    Ok(config.join("devart/agents").join(name))
+}
+
+fn store(file: &Path, key: &str) -> std::io::Result<()> {
+    if let Some(folder) = file.parent() {
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(folder)?;
+    }
+    let mut options = OpenOptions::new();
+    options.write(true).create(true).truncate(true).mode(0o600);
+    options.open(file)?.write_all(key.as_bytes())
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|it| !it.is_empty())
+}

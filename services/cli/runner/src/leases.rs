@@ -1,0 +1,123 @@
+//! Heartbeats: they extend the leases of running tasks, and find out which tasks must end.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use devart_common::warn;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+use uuid::Uuid;
+
+use crate::api::{Api, Failure};
+
+/// This is also how long a command outlives a cancellation or a budget refusal.
+const INTERVAL: Duration = Duration::from_secs(2);
+const BEAT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The right to work on one attempt of a task.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Deserialize)]
+pub struct Lease {
+    pub task_id: Uuid,
+    pub lease_token: Uuid,
+}
+
+/// Why a command must end early.
+pub enum Interruption {
+    /// The task was cancelled, timed out, waits for a budget or an approval, or was requeued.
+    LeaseLost,
+    /// The task goes back to the queue, for this reason.
+    Requeue(String),
+}
+
+/// The leases of the running attempts. An attempt that was interrupted has no sender.
+#[derive(Clone, Default)]
+pub struct Leases(Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>);
+
+impl Leases {
+    /// Extends the lease until [`Leases::remove`].
+    pub fn add(&self, lease: Lease) -> oneshot::Receiver<Interruption> {
+        let (sender, receiver) = oneshot::channel();
+        self.lock().insert(lease, Some(sender));
+        receiver
+    }
+
+    pub fn remove(&self, lease: Lease) {
+        self.lock().remove(&lease);
+    }
+
+    pub fn requeue_all(&self, reason: &str) {
+        for lease in self.all() {
+            self.interrupt(lease, Interruption::Requeue(reason.to_owned()));
+        }
+    }
+
+    /// Sends heartbeats for as long as it is polled, and calls `on_deactivated` when one says so.
+    pub async fn keep(self, api: Api, on_deactivated: impl Fn()) {
+        let mut is_failing = false;
+        loop {
+            let outcome = timeout(BEAT_TIMEOUT, self.beat(&api)).await;
+            match &outcome {
+                Ok(Ok(response)) if response["stop"] == true => on_deactivated(),
+                Ok(Err(failure)) if failure.status == Some(401) => {
+                    for lease in self.all() {
+                        self.interrupt(lease, Interruption::LeaseLost);
+                    }
+                }
+                Ok(Err(failure)) if !is_failing => warn!("heartbeat failed, retrying: {failure}"),
+                _ => (),
+            }
+            is_failing = matches!(outcome, Ok(Err(_)));
+            sleep(INTERVAL).await;
+        }
+    }
+
+    async fn beat(&self, api: &Api) -> Result<Value, Failure> {
+        let leases = self.all();
+        let tokens: Vec<_> = leases.iter().map(|it| it.lease_token).collect();
+        let runner = concat!("devart-runner/", env!("CARGO_PKG_VERSION"));
+        let body =
+            json!({"detail": {"sdk": runner, "pid": std::process::id(), "lease_tokens": tokens}});
+        let response = api
+            .send(Method::PUT, "/api/agents/heartbeat", Some(&body), None)
+            .await?;
+        let is_any_lost = response["leases_extended"].as_u64() < Some(leases.len() as u64);
+        for lease in leases {
+            let mut stops = response["stops"].as_array().into_iter().flatten();
+            let task_id = json!(lease.task_id);
+            if let Some(stop) = stops.find(|it| it["task_id"].is_null() || it["task_id"] == task_id)
+            {
+                let reason = stop["reason"].as_str().unwrap_or("no reason was given");
+                self.interrupt(lease, Interruption::Requeue(format!("stopped: {reason}")));
+            } else if is_any_lost && is_lost(api, lease).await {
+                self.interrupt(lease, Interruption::LeaseLost);
+            }
+        }
+        Ok(response)
+    }
+
+    fn interrupt(&self, lease: Lease, interruption: Interruption) {
+        if let Some(sender) = self.lock().get_mut(&lease).and_then(Option::take) {
+            // The command may have ended by itself.
+            let _sent = sender.send(interruption);
+        }
+    }
+
+    fn all(&self) -> Vec<Lease> {
+        self.lock().keys().copied().collect()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<Lease, Option<oneshot::Sender<Interruption>>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn is_lost(api: &Api, lease: Lease) -> bool {
+    let path = format!("/api/tasks/{}/extend-lease", lease.task_id);
+    let body = json!({"lease_token": lease.lease_token});
+    let extended = api.send(Method::POST, &path, Some(&body), None).await;
+    extended.is_err_and(|it| it.is_lease_lost())
+}

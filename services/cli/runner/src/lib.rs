@@ -1,0 +1,31 @@
+//! `devart agent run`: a worker that starts a command for each task. It is a client of the HTTP API.
+
+mod api;
+mod attempt;
+mod directory;
+mod environment;
+mod identity;
+mod leases;
+mod options;
+mod output;
+mod process;
+mod program;
+mod worker;
+
+use anyhow::Result;
+
+pub use options::Options;
+
+/// Works on tasks until a signal arrives or the agent is deactivated. `register` creates an agent
+/// from a name and capabilities and returns its key; it is called only if there is no key yet.
+pub async fn run(
+    options: Options,
+    api_url: &str,
+    register: impl AsyncFnOnce(&str, &[String]) -> Result<String>,
+) -> Result<()> {
+    environment::hide_own()?;
+    let mut program = program::Program::new(&options)?;
+    let api = identity::connect(api_url, &options.capabilities, &program.name(), register).await?;
+    program.choose_model(&api).await?;
+    worker::run(api, program, options).await
+}

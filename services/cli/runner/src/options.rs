@@ -1,0 +1,35 @@
+//! The command line of `devart agent run`.
+
+use clap::Args;
+
+/// What to run, and for which tasks.
+#[derive(Args)]
+pub struct Options {
+    /// A capability of the agent; may be repeated
+    #[arg(long = "capability", value_name = "CAPABILITY")]
+    pub capabilities: Vec<String>,
+    /// codex, claude, opencode, aider, or the path of a preset file
+    #[arg(long)]
+    pub preset: Option<String>,
+    /// The gateway model that a preset uses; not needed if there is only one
+    #[arg(long, env = "DEVART_MODEL")]
+    pub model: Option<String>,
+    /// Number of tasks to run at once
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=100))]
+    pub concurrency: u16,
+    /// Fail an attempt that runs longer than this
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    pub timeout: Option<u32>,
+    /// Pass a variable to the command, as NAME or NAME=VALUE; may be repeated
+    #[arg(long = "env", value_name = "NAME")]
+    pub variables: Vec<String>,
+    /// Keep each task's directory after the command ends
+    #[arg(long)]
+    pub keep: bool,
+    /// Also run tasks with untrusted input. The command is not sandboxed
+    #[arg(long)]
+    pub allow_untrusted: bool,
+    /// The command to run, or more arguments for the preset
+    #[arg(last = true, required_unless_present = "preset")]
+    pub command: Vec<String>,
+}

@@ -1,0 +1,108 @@
+//! A command's output: sent to the task's log, and kept for its result or error.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use devart_common::warn;
+use reqwest::Method;
+use serde_json::json;
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
+use tokio::sync::mpsc;
+
+use crate::api::Api;
+use crate::leases::Lease;
+
+/// A longer line is logged in parts.
+const LINE_BYTES: u64 = 4096;
+/// With the line size, this keeps a request under the API's limit.
+const LINES_PER_REQUEST: usize = 100;
+const CUT_MARK: &str = "[earlier output was cut]\n";
+
+/// The last bytes of a stream.
+#[derive(Clone)]
+pub struct Tail {
+    bytes: Arc<Mutex<Vec<u8>>>,
+    limit: usize,
+}
+
+impl Tail {
+    pub fn new(limit: usize) -> Self {
+        let bytes = Arc::default();
+        Self { bytes, limit }
+    }
+
+    fn push(&self, part: &[u8]) {
+        let mut bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
+        bytes.extend(part);
+        // One byte more than the limit stays, as the sign of a cut.
+        if bytes.len() > 2 * self.limit {
+            let excess = bytes.len() - self.limit - 1;
+            bytes.drain(..excess);
+        }
+    }
+
+    /// The text without its final line break, marked if its beginning is missing.
+    pub fn text(&self, secrets: &[String]) -> String {
+        let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
+        let start = bytes.len().saturating_sub(self.limit);
+        let mark = if start > 0 { CUT_MARK } else { "" };
+        format!("{mark}{}", readable(&bytes[start..], secrets))
+    }
+}
+
+/// Text that Postgres can store, without the task's tokens.
+fn readable(bytes: &[u8], secrets: &[String]) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    let text = text
+        .trim_end_matches(['\r', '\n'])
+        .replace('\0', "\u{2400}");
+    secrets
+        .iter()
+        .fold(text, |text, it| text.replace(it, "[token]"))
+}
+
+/// Reads a stream to its end. A full log queue slows the command down instead of losing lines.
+pub async fn read(
+    stream: impl AsyncRead + Unpin,
+    tail: Tail,
+    log: mpsc::Sender<String>,
+    secrets: Vec<String>,
+) {
+    let mut stream = BufReader::new(stream);
+    let mut line = Vec::new();
+    loop {
+        let start = line.len();
+        let mut part = (&mut stream).take(LINE_BYTES);
+        if !matches!(part.read_until(b'\n', &mut line).await, Ok(1..)) {
+            return;
+        }
+        tail.push(&line[start..]);
+        // A character that the size limit split begins the next part.
+        let rest = match std::str::from_utf8(&line) {
+            Err(error) if error.error_len().is_none() => line.split_off(error.valid_up_to()),
+            _ => Vec::new(),
+        };
+        let text = readable(&std::mem::replace(&mut line, rest), &secrets);
+        // The log stops listening when it is full or the lease has ended.
+        let _sent = log.send(text).await;
+    }
+}
+
+/// Appends lines to the task's log until all senders are gone or the log takes no more.
+pub async fn send(api: Api, lease: Lease, mut log: mpsc::Receiver<String>) {
+    let path = format!("/api/tasks/{}/logs", lease.task_id);
+    let mut batch = Vec::new();
+    while log.recv_many(&mut batch, LINES_PER_REQUEST).await > 0 {
+        let lines: Vec<_> = batch.drain(..).map(|it| json!({"message": it})).collect();
+        let body = json!({"lease_token": lease.lease_token, "lines": lines});
+        match api.change(Method::POST, &path, &body).await {
+            Ok(response) if response["truncated"] == true => return,
+            Ok(_) => (),
+            Err(failure) if failure.is_lease_lost() => return,
+            Err(failure) => warn!("task {}: log lines were lost: {failure}", lease.task_id),
+        }
+        if log.is_empty() && !log.is_closed() {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+}

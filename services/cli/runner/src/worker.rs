@@ -1,0 +1,122 @@
+//! The loop that claims tasks, and its shutdown.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use devart_common::{say, warn};
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use uuid::Uuid;
+
+use crate::api::Api;
+use crate::attempt::Attempt;
+use crate::leases::{Lease, Leases};
+use crate::options::Options;
+use crate::program::Program;
+
+const CLAIM_WAIT_SECONDS: u32 = 20;
+
+struct Worker {
+    api: Api,
+    program: Program,
+    options: Options,
+    leases: Leases,
+    slots: Arc<Semaphore>,
+}
+
+/// The first signal lets running commands finish. The second ends them and requeues their tasks.
+pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
+    let concurrency = options.concurrency;
+    let worker = Arc::new(Worker {
+        api,
+        program,
+        options,
+        leases: Leases::default(),
+        slots: Arc::new(Semaphore::new(concurrency.into())),
+    });
+    let (drain, mut draining) = watch::channel(false);
+    let mut background = JoinSet::new();
+    background.spawn(handle_signals(worker.leases.clone(), drain.clone())?);
+    background.spawn(worker.leases.clone().keep(worker.api.clone(), move || {
+        if !drain.send_replace(true) {
+            say!("The agent is deactivated. Exiting when the running tasks have finished.");
+        }
+    }));
+    let outcome = tokio::select! {
+        outcome = claim_tasks(&worker) => outcome,
+        _ = draining.wait_for(|it| *it) => Ok(()),
+    };
+    let _idle = worker.slots.acquire_many(concurrency.into()).await?;
+    outcome
+}
+
+fn handle_signals(leases: Leases, drain: watch::Sender<bool>) -> Result<impl Future<Output = ()>> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    Ok(async move {
+        loop {
+            tokio::select! {
+                _ = terminate.recv() => (),
+                _ = interrupt.recv() => (),
+                _ = hangup.recv() => (),
+            }
+            match drain.send_replace(true) {
+                true => leases.requeue_all("the runner is shutting down"),
+                false => say!("Finishing the running tasks. Press Ctrl-C again to requeue them."),
+            }
+        }
+    })
+}
+
+/// Returns only if the API refuses the agent.
+async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
+    loop {
+        let slot = worker.slots.clone().acquire_owned().await?;
+        let Some(task) = claim(&worker.api).await? else {
+            continue;
+        };
+        let lease = Lease::deserialize(&task).context("reading a claimed task")?;
+        let interrupted = worker.leases.add(lease);
+        let worker = worker.clone();
+        tokio::spawn(async move {
+            let attempt = Attempt {
+                api: &worker.api,
+                program: &worker.program,
+                options: &worker.options,
+                lease,
+                task,
+            };
+            attempt.run(interrupted).await;
+            worker.leases.remove(lease);
+            drop(slot);
+        });
+    }
+}
+
+async fn claim(api: &Api) -> Result<Option<Value>> {
+    let body = json!({"max_tasks": 1, "wait_seconds": CLAIM_WAIT_SECONDS});
+    let key = Some(Uuid::new_v4());
+    let mut has_warned = false;
+    loop {
+        match api
+            .send(Method::POST, "/api/tasks/claim", Some(&body), key)
+            .await
+        {
+            Ok(claimed) => return Ok(claimed["items"].get(0).cloned()),
+            Err(failure) if failure.status == Some(401) => {
+                return Err(failure).context("the API no longer accepts the agent's key");
+            }
+            // A deactivated agent is refused here, and learns why from its next heartbeat.
+            Err(failure) if !has_warned => warn!("cannot claim tasks, retrying: {failure}"),
+            Err(_) => (),
+        }
+        has_warned = true;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
