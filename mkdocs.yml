@@ -33,6 +33,7 @@ nav:
       - guides/telegram.md
       - guides/console.md
       - guides/realtime.md
+      - guides/supabase-clients.md
   - Reference:
       - reference/glossary.md
       - reference/cli.md

@@ -321,8 +321,11 @@ fn run(cluster: &Cluster, program: &str, arguments: &[&str]) -> Result<()> {
 async fn values_out_of_bounds_are_refused_by_name() -> Result<()> {
     let db = Database::create().await?;
     for (arguments, name) in [
-        (json!({"title": ""}), "tasks_title_check"),
-        (json!({"title": "x".repeat(501)}), "tasks_title_check"),
+        (json!({"title": ""}), "title must have 1 to 500 characters"),
+        (
+            json!({"title": "x".repeat(501)}),
+            "title must have 1 to 500 characters",
+        ),
         (
             json!({"title": "t", "max_retries": 101}),
             "tasks_max_retries_check",

@@ -32,6 +32,9 @@ pub const REALTIME_PASSWORD: &str = "realtime-password-of-the-tests";
 /// Password of the login of devart-gateway.
 pub const GATEWAY_PASSWORD: &str = "gateway-password-of-the-tests";
 
+/// Password of the autoscaler's login.
+pub const SCALER_PASSWORD: &str = "scaler-password-of-the-tests";
+
 /// Password of Grafana's login.
 pub const GRAFANA_PASSWORD: &str = "grafana-password-of-the-tests";
 
@@ -81,6 +84,11 @@ impl Guarded {
     /// The connection string of devart-gateway.
     pub fn gateway_url(&self, database: &str) -> String {
         self.url_as("devart_gateway", GATEWAY_PASSWORD, database)
+    }
+
+    /// The connection string of an autoscaler.
+    pub fn scaler_url(&self, database: &str) -> String {
+        self.url_as("devart_scaler", SCALER_PASSWORD, database)
     }
 
     /// The connection string of Grafana.
@@ -164,6 +172,7 @@ pub async fn migrate_with_logins(url: &str) -> Result<()> {
         (bridge_login("github"), BRIDGE_PASSWORD),
         (bridge_login("kubernetes"), BRIDGE_PASSWORD),
         ("devart_grafana".to_owned(), GRAFANA_PASSWORD),
+        ("devart_scaler".to_owned(), SCALER_PASSWORD),
         ("devart_realtime".to_owned(), REALTIME_PASSWORD),
         ("devart_gateway".to_owned(), GATEWAY_PASSWORD),
     ] {

@@ -5,3 +5,4 @@ mod accounts;
 mod files;
 mod js;
 mod realtime;
+mod rest;

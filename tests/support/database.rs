@@ -124,6 +124,11 @@ impl Database {
         self.cluster.gateway_url(&self.name)
     }
 
+    /// The connection string of an autoscaler.
+    pub fn scaler_url(&self) -> String {
+        self.cluster.scaler_url(&self.name)
+    }
+
     /// The connection string of Grafana.
     pub fn grafana_url(&self) -> String {
         self.cluster.grafana_url(&self.name)

@@ -1,5 +1,6 @@
 //! Tasks: claims, leases, dependencies, stops and retention.
 
+mod backlog;
 mod claim_order;
 mod claim_race;
 mod claim_recall;

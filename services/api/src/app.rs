@@ -89,6 +89,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::telegram::router())
         .merge(routes::published_keys::router())
         .merge(routes::realtime::router())
+        .merge(routes::postgrest::router())
         .merge(routes::webhooks::router())
         .merge(routes::github::router())
         .merge(routes::broker::router());

@@ -47,6 +47,10 @@ pub struct Config {
     #[arg(long, env = "REALTIME_URL", default_value = "")]
     pub realtime_url: String,
 
+    /// URL of PostgREST, to which this API forwards `/rest/v1` for Supabase clients.
+    #[arg(long, env = "API_POSTGREST_URL", default_value = "")]
+    pub postgrest_url: String,
+
     /// Where agents reach devart-gateway, without `/v1`.
     #[arg(long, env = "GATEWAY_URL", default_value = "")]
     pub gateway_url: String,

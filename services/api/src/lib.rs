@@ -19,6 +19,7 @@ mod openapi;
 mod password;
 mod pools;
 mod post;
+mod postgrest;
 #[cfg(any(test, fuzzing))]
 pub mod properties;
 mod realtime_door;

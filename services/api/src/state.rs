@@ -22,6 +22,7 @@ use crate::issuer::Issuer;
 use crate::limits::Limits;
 use crate::maintenance::Maintenance;
 use crate::pools::Pools;
+use crate::postgrest::Postgrest;
 use crate::realtime_door::RealtimeDoor;
 use crate::sandbox_door::SandboxDoor;
 use crate::schema_gate::SchemaGate;
@@ -49,6 +50,8 @@ pub struct Shared {
     pub console: Arc<Console>,
     /// None where there is no realtime of ours: Supabase has its own.
     pub realtime: Option<RealtimeDoor>,
+    /// None without `API_POSTGREST_URL`.
+    pub postgrest: Option<Postgrest>,
     /// Where agents reach the model gateway, without `/v1`.
     pub gateway_url: Option<String>,
     /// None where no runner of sandboxes is set up.
@@ -115,6 +118,7 @@ impl AppState {
             broker: BrokerDoor::new(&config.broker_secret, &config.broker_vhost),
             console: Arc::new(Console::new(config)?),
             realtime,
+            postgrest: Postgrest::new(&config.postgrest_url)?,
             gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
             sandboxes: SandboxDoor::new(&config.sandbox_url, &config.sandbox_secret)?,
             request_timeout: config.request_timeout,

@@ -66,3 +66,6 @@ comment on function devart.pause is
     'descendants. For supervisors.';
 comment on function devart.resume is
     'Ends a pause and returns whether there was one.';
+comment on function devart.backlog is
+    'Returns how many tasks an agent with these capabilities could claim (at most 10,000), plus '
+    'those of them that are running. For autoscalers, which log in as devart_scaler.';

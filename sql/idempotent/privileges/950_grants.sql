@@ -32,8 +32,8 @@ grant execute on function
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
 
--- Whoever writes JSON: its domains ask this function with the writer's rights.
-grant execute on function devart_private.check_json(jsonb, text, int)
+-- Domains call these functions with the writer's rights.
+grant execute on function devart_private.check_json(jsonb, text, int), devart_private.refuse_title()
     to authenticated, devart_agent;
 
 -- People
@@ -232,7 +232,7 @@ grant execute on function
     devart_private.outbox_depth(text),
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
-    devart_private.release_task_as, devart_private.begin_step_as, devart_private.complete_step_as,
+    devart_private.release_task_as,
     devart_private.begin_step_json_as, devart_private.complete_step_json_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
@@ -349,6 +349,24 @@ grant execute on function
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_gateway;
+
+-- Relationships that PostgREST embeds by
+grant execute on function
+    devart.agents(devart.tasks), devart.task_events(devart.tasks), devart.task_steps(devart.tasks),
+    devart.charges(devart.tasks), devart.tasks(devart.task_events), devart.tasks(devart.task_steps),
+    devart.tasks(devart.charges)
+    to authenticated, devart_agent;
+grant execute on function
+    devart.approvals(devart.tasks), devart.workflow_runs(devart.tasks),
+    devart.tasks(devart.approvals), devart.tasks(devart.workflow_runs)
+    to authenticated;
+
+-- An autoscaler reads one number
+revoke all on all tables in schema devart, devart_private from devart_scaler;
+revoke all on all functions in schema devart, devart_private from devart_scaler;
+revoke all on schema devart, devart_private from devart_scaler;
+grant usage on schema devart to devart_scaler;
+grant execute on function devart.backlog(text[]) to devart_scaler;
 
 -- Grafana: the columns that dashboards/grafana shows, and those that the views it reads are made
 -- of. Nothing that people or agents wrote (titles, payloads, results, errors, details), no keys, no

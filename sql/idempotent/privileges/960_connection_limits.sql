@@ -10,10 +10,11 @@ begin
     for v_login in
         select r.rolname as name,
             case when r.rolname = 'authenticator' then v_all * 6 / 10
-                 when r.rolname = 'devart_grafana' then greatest(v_all / 10, 5)
+                 when r.rolname in ('devart_grafana', 'devart_scaler') then greatest(v_all / 10, 5)
                  else greatest(v_all / 4, 20) end as most
         from pg_roles r
-        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway')
+        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway',
+                             'devart_scaler')
                or r.rolname ^@ 'devart_bridge_')
           and r.rolconnlimit = -1
     loop

@@ -88,37 +88,10 @@ begin
 end
 $$;
 
--- This and complete_step_as serve an API of 0.3.0 during an upgrade.
-create or replace function devart_private.begin_step_as(
-    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
-)
-returns table (status text, result jsonb, tries int, cost_usd numeric, approval_id uuid)
-language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    caller_claims := set_config('request.jwt.claims', caller_claims, true);
-    caller_role := set_config('role', caller_role, true);
-    return query select * from devart.begin_step(
-        task_id => task_id, lease_token => lease_token, key => key, effect => effect);
-end
-$$;
+-- Replaced by the two functions below.
+drop function if exists devart_private.begin_step_as, devart_private.complete_step_as;
 
-create or replace function devart_private.complete_step_as(
-    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, result jsonb,
-    hold_id uuid, usage jsonb, amount_usd numeric
-)
-returns table (status text, lease_expires_at timestamptz, settlement jsonb) language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    caller_claims := set_config('request.jwt.claims', caller_claims, true);
-    caller_role := set_config('role', caller_role, true);
-    return query select * from devart.complete_step(
-        task_id => task_id, lease_token => lease_token, key => key, result => result,
-        hold_id => hold_id, usage => usage, amount_usd => amount_usd);
-end
-$$;
-
--- begin_step_as with the result in the key order in which it was saved.
+-- begin_step with the result in the key order in which it was saved.
 create or replace function devart_private.begin_step_json_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
 )

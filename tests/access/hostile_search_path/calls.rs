@@ -400,6 +400,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
     ("authenticated", "select devart.find_tasks('task')"),
+    ("service_role", "select devart.backlog('{sql}')"),
     ("authenticated", "select devart.find_by_short_id('0123abcd'), devart.search_terms('退款')"),
     ("authenticated", "select devart.find_approvals('PENDING')"),
     ("authenticated", "select devart.find_agents('IDLE')"),

@@ -396,6 +396,20 @@ async fn grafana_can_read_what_its_dashboards_show_and_nothing_else() -> Result<
 }
 
 #[tokio::test]
+async fn the_scaler_can_read_the_backlog_and_nothing_else() -> Result<()> {
+    let world = World::create().await?;
+    let mut session = PgConnection::connect(&world.db.scaler_url()).await?;
+    let mut allowed = Vec::new();
+    for (sql, _) in MAY {
+        if may(&mut session, None, &world.fill(sql)).await? {
+            allowed.push(*sql);
+        }
+    }
+    assert_eq!(allowed, ["select devart.backlog('{}')"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn operators_manage_everything_but_touch_no_private_table() -> Result<()> {
     let world = World::create().await?;
     let mut session = world.db.session().await?;
@@ -452,13 +466,11 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "authenticate_service_key",
         "authenticate_task_token",
         "begin_idempotent",
-        "begin_step_as",
         "begin_step_json_as",
         "can_grow",
         "change_account",
         "charge_service_as",
         "claim_outbox",
-        "complete_step_as",
         "complete_step_json_as",
         "complete_task_as",
         "create_task_as",
@@ -586,7 +598,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
     let login = |role: &str, names: &[&str]| -> Vec<String> {
         names.iter().map(|name| format!("{role} {name}")).collect()
     };
-    let writers = ["check_json"];
+    let writers = ["check_json", "refuse_title"];
     let expected = [
         login("authenticated", &writers),
         login("authenticator", &api),

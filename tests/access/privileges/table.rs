@@ -141,6 +141,36 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("read: select from devart.approvals", "-+++----++-"),
     ("select devart.approval_trust(null)", "-++++++++++"),
+    ("select devart.backlog('{}')", "-----------"),
+    (
+        "read: select from devart.agents((select t from devart.tasks t where id = '{own}' limit 1))",
+        "-++++---++-",
+    ),
+    (
+        "read: select from devart.task_events((select t from devart.tasks t where id = '{own}' limit 1))",
+        "-++++--+++-",
+    ),
+    (
+        "read: select from devart.task_steps((select t from devart.tasks t where id = '{own}' limit 1))",
+        "-++++--+++-",
+    ),
+    (
+        "read: select from devart.charges((select t from devart.tasks t where id = '{task}' limit 1))",
+        "-+++----++-",
+    ),
+    (
+        "read: select from devart.approvals((select t from devart.tasks t where id = '{own}' limit 1))",
+        "-+++----++-",
+    ),
+    (
+        "read: select from devart.workflow_runs((select t from devart.tasks t where workflow_run_id = '{run}' limit 1))",
+        "-+++----++-",
+    ),
+    (
+        "read: select from devart.tasks((select s from devart.task_steps s where task_id = '{own}' limit 1))",
+        "-++++--+++-",
+    ),
+    ("select devart.charges(null::devart.tasks)", "-++++++++++"),
     ("read: select from devart.approval_votes", "-+++----++-"),
     (
         "read: select from devart.approval_delegations",

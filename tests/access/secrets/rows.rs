@@ -44,6 +44,7 @@ async fn sessions(world: &World) -> Result<Vec<(&'static str, PgConnection)>> {
         ("whoever tells pages of changes", db.realtime_url()),
         ("the gateway", db.gateway_url()),
         ("Grafana", db.grafana_url()),
+        ("the autoscaler", db.scaler_url()),
     ] {
         sessions.push((name, PgConnection::connect(&url).await?));
     }

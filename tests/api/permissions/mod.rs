@@ -184,7 +184,7 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
 }
 
 /// What the API serves and its document does not tell, with who may call it.
-const UNDOCUMENTED: [(&str, &str); 9] = [
+const UNDOCUMENTED: [(&str, &str); 11] = [
     ("/api/docs", "everybody: the document, for people"),
     ("/api/openapi.json", "everybody: the document itself"),
     (
@@ -199,11 +199,15 @@ const UNDOCUMENTED: [(&str, &str); 9] = [
         "/realtime/v1/websocket",
         "whoever devart-realtime lets in, which decides on each row; tests/realtime/door.rs",
     ),
+    ("/rest/v1/", POSTGREST),
+    ("/rest/v1/{*path}", POSTGREST),
     ("/rabbitmq/{secret}/resource", BROKER),
     ("/rabbitmq/{secret}/topic", BROKER),
     ("/rabbitmq/{secret}/user", BROKER),
     ("/rabbitmq/{secret}/vhost", BROKER),
 ];
+
+const POSTGREST: &str = "callers whose token PostgREST accepts; tests/supabase/rest.rs";
 
 const BROKER: &str = "the broker: whoever does not know its secret should find nothing there";
 

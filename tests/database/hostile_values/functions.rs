@@ -42,6 +42,7 @@ enum Who {
     OnTasks,
     Bridge(&'static str),
     Grafana,
+    Scaler,
     Realtime,
     Gateway,
     /// The login of the API and PostgREST, which has taken on no role.
@@ -308,6 +309,7 @@ async fn session(world: &World, who: Who) -> Result<PgConnection> {
         Who::Operator(_) => db.session().await?,
         Who::Bridge(bridge) => PgConnection::connect(&db.bridge_url(bridge)).await?,
         Who::Grafana => PgConnection::connect(&db.grafana_url()).await?,
+        Who::Scaler => PgConnection::connect(&db.scaler_url()).await?,
         Who::Realtime => PgConnection::connect(&db.realtime_url()).await?,
         Who::Gateway => PgConnection::connect(&db.gateway_url()).await?,
         Who::Authenticator => PgConnection::connect(&db.authenticator_url()).await?,
@@ -350,6 +352,7 @@ async fn everybody(world: &World) -> Result<Vec<Who>> {
         Who::Bridge("github"),
         Who::Bridge("kubernetes"),
         Who::Grafana,
+        Who::Scaler,
         Who::Realtime,
         Who::Gateway,
         Who::Authenticator,

@@ -26,7 +26,13 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
     };
     let layer = CorsLayer::new()
         .allow_origin(origins)
-        .allow_methods([Method::GET, Method::POST, Method::PUT, Method::DELETE])
+        .allow_methods([
+            Method::GET,
+            Method::POST,
+            Method::PUT,
+            Method::PATCH,
+            Method::DELETE,
+        ])
         .allow_headers([
             header::AUTHORIZATION,
             header::CONTENT_TYPE,
@@ -37,10 +43,15 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
             // Sent by supabase-js.
             HeaderName::from_static("apikey"),
             HeaderName::from_static("x-client-info"),
+            HeaderName::from_static("x-retry-count"),
+            HeaderName::from_static("accept-profile"),
+            HeaderName::from_static("content-profile"),
+            HeaderName::from_static("prefer"),
             HeaderName::from_static("x-supabase-api-version"),
         ])
         .expose_headers([
             header::RETRY_AFTER,
+            header::CONTENT_RANGE,
             HeaderName::from_static("x-request-id"),
             // By which supabase-js reads what an error says.
             HeaderName::from_static("x-supabase-api-version"),

@@ -22,6 +22,7 @@ pub mod model_calls;
 pub mod outbox;
 pub mod overview;
 pub mod people;
+pub mod postgrest;
 pub mod prices;
 pub mod published_keys;
 pub mod realtime;
