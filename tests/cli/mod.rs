@@ -4,6 +4,7 @@ mod backup;
 mod commands;
 mod help;
 mod ids;
+mod init;
 mod refused_starts;
 mod root_and_links;
 mod target;

@@ -68,6 +68,7 @@ const JOBS: &[(&str, &[&str])] = &[
         "Administer the database",
         &[
             "settings set retention_days_tasks 30",
+            "init --database-url postgres://postgres@localhost/devart",
             "migrate --database-url postgres://devart@localhost/devart",
             "backup /backups/monday",
             "restore /backups/monday",

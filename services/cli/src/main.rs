@@ -16,7 +16,7 @@ use devart_operator::commands::{
 };
 use devart_operator::names;
 use devart_operator::people::Role;
-use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions};
+use devart_stack::commands::{doctor, down, init, stand_in, status, up, with_assertions};
 use devart_stack::{logs, setup, supervisor};
 use nix::sys::stat::{Mode, umask};
 
@@ -65,6 +65,8 @@ enum Command {
         #[arg(short = 'n', long, default_value_t = 50)]
         lines: usize,
     },
+    /// Prepare a database of your own, and write each service's environment
+    Init(Box<init::Init>),
     /// Migrate a database to the current schema
     Migrate {
         /// Owner's connection string; by default DATABASE_URL, or this clone's database
@@ -234,6 +236,12 @@ async fn run(command: Command) -> Result<()> {
         }
         Command::Down => down::run(&Layout::find()?),
         Command::Setup { tests } => setup::run(&Layout::find()?, tests).map(drop),
+        Command::Init(it) => init::run(*it).await,
+        Command::Status if Layout::find().is_err() => status::run_deployed().await,
+        Command::Doctor if Layout::find().is_err() => doctor::deployed::run().await,
+        Command::Token { role, hours } if Layout::find().is_err() => {
+            print(token::make_deployed(role, hours).await)
+        }
         Command::Status => status::run(&Layout::find()?).await,
         Command::Doctor => doctor::run(&Layout::find()?).await,
         Command::Logs {

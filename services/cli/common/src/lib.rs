@@ -10,6 +10,7 @@ pub mod output;
 
 pub mod database;
 pub mod dotenv;
+pub mod env_dir;
 pub mod env_file;
 pub mod hash;
 pub mod installation;

@@ -113,7 +113,8 @@ pub async fn connect(database_url: &str) -> Result<PgConnection> {
     })
 }
 
-async fn migrations(database_url: &str) -> Result<String> {
+/// Whether the database has every migration.
+pub async fn migrations(database_url: &str) -> Result<String> {
     match tokio::time::timeout(PATIENCE, devart_migrate::outstanding(database_url))
         .await
         .context("no answer")??

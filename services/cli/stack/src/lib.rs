@@ -10,6 +10,7 @@ extern crate devart_common;
 pub mod bridges;
 pub mod cluster;
 pub mod commands;
+pub mod deployment;
 pub mod disk;
 pub mod gateway;
 pub mod health;

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
-use sqlx::Connection;
+use devart_common::{env_dir, env_file};
+use sqlx::{Connection, PgConnection};
 
 use crate::people::{self, Role};
+use crate::target::Target;
 
 /// How long a token may be valid: a leap year.
 pub const MOST_HOURS: i64 = 366 * 24;
@@ -23,8 +25,32 @@ pub async fn make(layout: &Layout, role: Role, hours: u32) -> Result<String> {
         );
     }
     let secret = installation.get("SUPABASE_JWT_SECRET")?;
+    sign(installation.connect().await?, secret, role, hours).await
+}
+
+/// The same outside a clone, for the database of `DATABASE_URL`.
+pub async fn make_deployed(role: Role, hours: u32) -> Result<String> {
+    const SECRET: &str = "SUPABASE_JWT_SECRET";
+    let target = Target::find()?;
+    let file = env_dir::path().join("api.env");
+    let advice = || format!("set {SECRET}, or DEVART_ENV_DIR to the folder of `devart init`");
+    let secret = match std::env::var(SECRET).ok().filter(|it| !it.is_empty()) {
+        Some(secret) => secret,
+        None => {
+            let mut values = env_file::read(&file).with_context(advice)?;
+            values.remove(SECRET).with_context(advice)?
+        }
+    };
+    sign(target.connect().await?, &secret, role, hours).await
+}
+
+async fn sign(
+    mut connection: PgConnection,
+    secret: &str,
+    role: Role,
+    hours: u32,
+) -> Result<String> {
     let email = role.account();
-    let mut connection = installation.connect().await?;
     let user = people::put(&mut connection, &email, None, role).await?;
     connection.close().await?;
     people::token(

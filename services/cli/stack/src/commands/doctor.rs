@@ -4,6 +4,8 @@
 //! follows `or:` there. Each of these commands is run by `tests/installation/doctor.rs` or
 //! `doctor_of_machine.rs`, on what they have broken.
 
+pub mod deployed;
+
 use anyhow::{Result, bail};
 use devart_common::env_file;
 use devart_common::installation::Installation;
@@ -54,7 +56,11 @@ fn bad(what: impl Into<String>, mend: impl Into<String>) -> Finding {
 pub async fn run(layout: &Layout) -> Result<()> {
     let mut checks = machine(layout);
     checks.extend(servers(layout).await);
-    for check in &checks {
+    report(&checks)
+}
+
+fn report(checks: &[Check]) -> Result<()> {
+    for check in checks {
         print(check);
     }
     let broken = checks

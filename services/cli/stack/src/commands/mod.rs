@@ -2,6 +2,7 @@
 
 pub mod doctor;
 pub mod down;
+pub mod init;
 pub mod stand_in;
 pub mod status;
 pub mod up;

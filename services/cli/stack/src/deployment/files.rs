@@ -1,0 +1,129 @@
+//! The folder of environment files: `NAME=value` lines that systemd and a shell both read.
+
+use std::collections::BTreeMap;
+use std::fs::{self, OpenOptions};
+use std::io::Write;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use devart_common::env_file;
+
+const HEADER: &str = "# Written by `devart init`, which keeps the lines that you add.\n";
+
+/// One variable of a file.
+pub struct Line {
+    name: String,
+    value: String,
+    /// A default gives way to a value that the file already has.
+    is_default: bool,
+}
+
+impl Line {
+    /// A line that replaces an earlier value.
+    pub fn set(name: &str, value: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            value: value.to_owned(),
+            is_default: false,
+        }
+    }
+
+    /// A line that is written only if the file lacks the variable.
+    pub fn or_default(name: &str, chosen: Option<&str>, default: &str) -> Self {
+        Self {
+            is_default: chosen.is_none(),
+            ..Self::set(name, chosen.unwrap_or(default))
+        }
+    }
+
+    fn is_assigned_by(&self, text: &str) -> bool {
+        let text = text.trim_start();
+        let text = text.strip_prefix("export ").unwrap_or(text);
+        text.split_once('=')
+            .is_some_and(|(name, _)| name.trim() == self.name)
+    }
+
+    fn render(&self) -> String {
+        let is_plain = |it: char| it.is_ascii_alphanumeric() || "_-.,:/@%+=?".contains(it);
+        match self.value.chars().all(is_plain) {
+            true => format!("{}={}", self.name, self.value),
+            false => format!("{}={}", self.name, env_file::quote(&self.value)),
+        }
+    }
+}
+
+/// The folder.
+pub struct Files(pub PathBuf);
+
+impl Files {
+    /// The file of one service.
+    pub fn path(&self, service: &str) -> PathBuf {
+        self.0.join(format!("{service}.env"))
+    }
+
+    /// The variables of one service that have a value. A missing file has none.
+    pub fn read(&self, service: &str) -> Result<BTreeMap<String, String>> {
+        let mut values = env_file::read(&self.path(service))?;
+        values.retain(|_, value| !value.is_empty());
+        Ok(values)
+    }
+
+    /// Puts the lines into a service's file, and keeps its other lines. Returns whether it changed.
+    pub fn update(&self, service: &str, lines: &[Line]) -> Result<bool> {
+        let path = self.path(service);
+        let earlier = match path.exists() {
+            true => fs::read_to_string(&path).with_context(|| path.display().to_string())?,
+            false => HEADER.to_owned(),
+        };
+        let text = merge(&earlier, lines)?;
+        if text == earlier {
+            return Ok(false);
+        }
+        let written = fs::create_dir_all(&self.0).and_then(|()| replace(&path, &text));
+        written.with_context(|| {
+            format!(
+                "could not write {} (--env-dir chooses another folder)",
+                path.display()
+            )
+        })?;
+        Ok(true)
+    }
+}
+
+fn merge(earlier: &str, lines: &[Line]) -> Result<String> {
+    let mut text: Vec<String> = earlier.lines().map(str::to_owned).collect();
+    for line in lines {
+        let name = &line.name;
+        ensure!(
+            !line.value.contains(['\n', '\r']),
+            "{name} contains a line break"
+        );
+        if !text.iter().any(|it| line.is_assigned_by(it)) {
+            text.push(line.render());
+        } else if !line.is_default {
+            for old in text.iter_mut().filter(|it| line.is_assigned_by(it)) {
+                *old = line.render();
+            }
+        }
+    }
+    Ok(text.join("\n") + "\n")
+}
+
+/// Replaces a file in one step. It keeps its owner and mode; a new one is private.
+fn replace(path: &Path, text: &str) -> std::io::Result<()> {
+    let temporary = path.with_extension("new");
+    let _ = fs::remove_file(&temporary);
+    let mut file = OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(&temporary)?;
+    if let Ok(earlier) = fs::metadata(path) {
+        fchown(&file, Some(earlier.uid()), Some(earlier.gid()))?;
+        file.set_permissions(earlier.permissions())?;
+    }
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    fs::rename(&temporary, path)
+}

@@ -1,0 +1,88 @@
+//! What devart needs of a Postgres server.
+
+use anyhow::{Context, Result};
+use sqlx::{PgConnection, Row};
+
+/// The version of pg_devart that these programs need.
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// `pg_settings` leaves out what the user may not read, so `is_preloaded` can be null.
+const FACTS: &str = "
+    select current_setting('server_version_num')::int / 10000 as major,
+        pg_is_in_recovery() as is_standby,
+        current_setting('server_encoding') as encoding,
+        current_setting('wal_level') as wal_level,
+        (select s.setting ~ 'pg_devart' from pg_settings s
+         where s.name = 'shared_preload_libraries') as is_preloaded,
+        array(select e.name::text from pg_available_extensions e) as extensions,
+        (select e.default_version from pg_available_extensions e
+         where e.name = 'pg_devart') as version";
+
+/// A requirement that the server does not meet.
+pub struct Problem {
+    /// Whether devart cannot run at all.
+    pub is_fatal: bool,
+    /// What is wrong.
+    pub what: String,
+    /// What the operator can do.
+    pub fix: String,
+}
+
+/// Lists every unmet requirement, so that one round of fixes is enough.
+pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
+    let facts = sqlx::query(FACTS).fetch_one(connection).await;
+    let facts = facts.context("checking the database server")?;
+    let major: i32 = facts.try_get("major")?;
+    let encoding: String = facts.try_get("encoding")?;
+    let extensions: Vec<String> = facts.try_get("extensions")?;
+    let version: Option<String> = facts.try_get("version")?;
+    let mut problems = Vec::new();
+    let mut add = |is_fatal: bool, what: &str, fix: &str| {
+        problems.push(Problem {
+            is_fatal,
+            what: what.to_owned(),
+            fix: fix.to_owned(),
+        });
+    };
+    if !(15..=18).contains(&major) {
+        let what = format!("the server runs PostgreSQL {major}");
+        add(true, &what, "use PostgreSQL 15 to 18");
+    }
+    if facts.try_get::<bool, _>("is_standby")? {
+        add(true, "the server is a standby", "connect to the primary");
+    }
+    if encoding != "UTF8" {
+        let what = format!("the database's encoding is {encoding}");
+        let fix = "create it with `createdb --encoding UTF8 --template template0`";
+        add(true, &what, fix);
+    }
+    for (name, package) in [
+        ("pg_devart", "devart's extension package"),
+        ("vector", "pgvector"),
+        ("pg_trgm", "PostgreSQL's contrib modules"),
+    ] {
+        if !extensions.iter().any(|it| it == name) {
+            let what = format!("the extension {name} is not installed on the server");
+            let fix = format!("install {package} for PostgreSQL {major}");
+            add(true, &what, &fix);
+        }
+    }
+    if let Some(version) = version.filter(|it| it != VERSION) {
+        let what = format!("the server has pg_devart {version}, and this is devart {VERSION}");
+        add(true, &what, "install the same version of both");
+    }
+    if facts.try_get::<Option<bool>, _>("is_preloaded")? == Some(false) {
+        let fix = "set shared_preload_libraries = 'pg_devart' and devart.database = 'NAME', and \
+                   restart Postgres";
+        add(
+            false,
+            "pg_devart is not preloaded, so writes are slower",
+            fix,
+        );
+    }
+    if facts.try_get::<String, _>("wal_level")? != "logical" {
+        let what = "wal_level is not logical, so devart-realtime cannot run";
+        add(false, what, "set wal_level = logical, and restart Postgres");
+    }
+    Ok(problems)
+}
