@@ -26,6 +26,7 @@ mod outbox;
 mod rabbitmq;
 mod real;
 mod realtime;
+mod runner;
 mod sandboxes;
 mod sdk;
 mod shared_support;

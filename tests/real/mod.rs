@@ -1,6 +1,7 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
 mod deploy;
+mod coding_agents;
 mod gateway;
 mod llama;
 mod rabbitmq;

@@ -28,6 +28,8 @@ pub struct Reply {
     format: Format,
     model: Value,
     tool: Option<String>,
+    /// The Responses API can group tools in namespaces.
+    namespace: Option<Value>,
     words: Vec<String>,
     is_capped: bool,
     input_tokens: u64,
@@ -37,11 +39,11 @@ pub struct Reply {
 impl Reply {
     pub fn to(request: &Value, format: Format, input_tokens: u64, script: Script) -> Self {
         let is_scripted = script.say.is_some() || script.tokens.is_some();
-        let tool = tool_to_call(request).filter(|_| !is_scripted);
+        let tool = tool_to_call(request, &script.tool).filter(|_| !is_scripted);
         let text = match (&script.say, script.tokens, &tool) {
             (Some(text), _, _) => text.clone(),
             (_, Some(tokens), _) => "word ".repeat(tokens as usize),
-            (_, _, Some((_, arguments))) => arguments.to_string(),
+            (_, _, Some((_, arguments, _))) => arguments.to_string(),
             _ => structured(request).map_or(DEFAULT_TEXT.to_owned(), |it| it.to_string()),
         };
         let mut words: Vec<String> = text.split_inclusive(' ').map(str::to_owned).collect();
@@ -54,7 +56,8 @@ impl Reply {
             script,
             format,
             model: request["model"].clone(),
-            tool: tool.map(|(name, _)| name),
+            namespace: tool.as_ref().and_then(|it| it.2.clone()),
+            tool: tool.map(|(name, ..)| name),
             words,
             is_capped,
             input_tokens,
@@ -109,10 +112,16 @@ impl Reply {
                 "type": "message", "id": "msg_mock", "role": "assistant", "status": "completed",
                 "content": [{"type": "output_text", "text": text, "annotations": []}],
             }),
-            (Format::Responses, Some(name)) => json!({
-                "type": "function_call", "id": "fc_mock", "call_id": "call_mock", "name": name,
-                "arguments": text, "status": "completed",
-            }),
+            (Format::Responses, Some(name)) => {
+                let mut call = json!({
+                    "type": "function_call", "id": "fc_mock", "call_id": "call_mock", "name": name,
+                    "arguments": text, "status": "completed",
+                });
+                if let Some(namespace) = &self.namespace {
+                    call["namespace"] = namespace.clone();
+                }
+                call
+            }
             (Format::Messages, None) => json!({"type": "text", "text": text}),
             (Format::Messages, Some(name)) => json!({
                 "type": "tool_use", "id": "toolu_mock", "name": name,
@@ -275,18 +284,25 @@ impl Reply {
     }
 }
 
-/// The first tool and arguments for it, unless the last message is a tool's result.
-fn tool_to_call(request: &Value) -> Option<(String, Value)> {
+/// The name, arguments and namespace of the first tool whose name ends with `wanted`, unless the
+/// last message is a tool's result.
+fn tool_to_call(request: &Value, wanted: &str) -> Option<(String, Value, Option<Value>)> {
     let last = last_message(request);
     let is_result = last["role"] == "tool"
         || last["type"] == "function_call_output"
         || last["content"][0]["type"] == "tool_result";
-    let tool = request["tools"].get(0).filter(|_| !is_result)?;
-    let tool = tool.get("function").unwrap_or(tool);
+    let offered = request["tools"].as_array().filter(|_| !is_result)?;
+    let mut tools = offered.iter().flat_map(|it| match it["tools"].as_array() {
+        Some(group) => group.iter().map(|tool| (tool, it.get("name"))).collect(),
+        None => vec![(it.get("function").unwrap_or(it), None)],
+    });
+    let (tool, namespace) =
+        tools.find(|(it, _)| it["name"].as_str().unwrap_or_default().ends_with(wanted))?;
     let schema = tool.get("parameters").unwrap_or(&tool["input_schema"]);
     Some((
         tool["name"].as_str()?.to_owned(),
         instance(schema, schema, 0),
+        namespace.cloned(),
     ))
 }
 

@@ -16,6 +16,8 @@ pub struct Script {
     pub say: Option<String>,
     /// `mock:tokens=N`: the reply has so many words.
     pub tokens: Option<u64>,
+    /// `mock:tool=NAME`: call the tool whose name ends so, instead of the first one.
+    pub tool: String,
     /// `mock:delay=MILLISECONDS` for each word.
     pub delay: Duration,
     /// `mock:status=CODE`: an error instead of a reply.
@@ -46,8 +48,11 @@ impl Script {
                 .parse::<u64>()
                 .ok()
         };
+        let tool = text.split_once("mock:tool=").map(|(_, rest)| rest);
+        let tool = tool.and_then(|it| it.split_whitespace().next());
         Self {
             say,
+            tool: tool.unwrap_or_default().to_owned(),
             tokens: number("tokens").map(|it| it.min(MOST_TOKENS)),
             delay: Duration::from_millis(number("delay").unwrap_or(0).min(60_000)),
             status: number("status").and_then(|it| u16::try_from(it).ok()?.try_into().ok()),

@@ -1,0 +1,87 @@
+//! Unmodified coding agents, through the runner's presets, the gateway and MCP.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, ensure};
+use devart_common::layout::cache_dir;
+use rust_decimal::Decimal;
+use serde_json::json;
+use tokio::process::Command;
+
+use crate::runner::World;
+use crate::support::gateway::add_model;
+
+/// Installs an npm package the first time, and returns the folder of its programs.
+async fn install(preset: &str, package: &str) -> Result<PathBuf> {
+    let folder = cache_dir()?
+        .join("coding-agents")
+        .join(package.replace('/', "-"));
+    let programs = folder.join("node_modules/.bin");
+    if !programs.join(preset).exists() {
+        let mut npm = Command::new("npm");
+        let output = npm
+            .args(["install", package, "--prefix"])
+            .arg(&folder)
+            .output()
+            .await?;
+        ensure!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+    }
+    Ok(programs)
+}
+
+/// With no budget the task waits. After approval the program calls an MCP tool and finishes.
+async fn finishes_after_approval(preset: &str, package: &str) -> Result<()> {
+    let programs = install(preset, package).await?;
+    let world = World::start().await?;
+    let model = json!({"upstream": "mock:tool=get_budget", "budget_usd": 0});
+    add_model(&world.db.owner, "smart", model).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--capability", "coding", "--preset", preset])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let id = world
+        .create(json!({"title": "How much of your budget is left?"}))
+        .await?;
+
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    world.prints(&format!("task {id}: ended")).await;
+    assert_eq!(world.provider.served().calls, 0);
+    let raise = "update devart.budgets set limit_usd = 1";
+    sqlx::query(raise).execute(&world.db.owner).await?;
+    world.approve().await?;
+    let task = world.reaches(id, "DONE").await;
+    assert_eq!(task.retry_count, 0);
+    let result = task.result.context("a result")?.to_string();
+    assert!(result.contains("mock"), "{result}");
+
+    let (cost, conversation): (Decimal, String) = sqlx::query_as(
+        "select sum(c.cost_usd), (array_agg(b.request::text order by c.id desc))[1]
+         from devart.model_calls c, devart.model_call_bodies(c.id) b
+         where c.task_id = $1 and c.outcome = 'succeeded'",
+    )
+    .bind(id)
+    .fetch_one(&world.db.owner)
+    .await?;
+    assert!(cost > Decimal::ZERO);
+    assert!(conversation.contains("How much of your budget is left?"));
+    // Only the tool's result has this field.
+    assert!(
+        conversation.contains("spent_usd"),
+        "{:?}",
+        world.log(id).await?
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn codex_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
+    finishes_after_approval("codex", "@openai/codex@0.177.3").await
+}
+
+#[tokio::test]
+async fn opencode_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
+    finishes_after_approval("opencode", "opencode-ai@1.19.5").await
+}
