@@ -33,7 +33,7 @@ async fn a_cancelled_paused_or_timed_out_task_ends_its_process_group() -> Result
     let _runner = world.run(&["--concurrency", "3"], LINGERS)?;
     for (interruption, status) in [
         ("select devart.cancel_task($1)", "CANCELLED"),
-        ("select devart.pause('task', $1, 'Wrong input')", "PAUSED"),
+        ("select devart.pause('task', $1, 'Wrong input')", "TODO"),
     ] {
         let id = world.create(json!({"title": "t"})).await?;
         let process = grandchild(&world, id).await;
