@@ -19,6 +19,8 @@ impl From<sqlx::Error> for ApiError {
             | sqlx::Error::PoolClosed
             | sqlx::Error::WorkerCrashed
             | sqlx::Error::Io(_)
+            // A proxy without a server behind it accepts the connection and then closes it.
+            | sqlx::Error::Protocol(_)
             | sqlx::Error::Tls(_) => {
                 tracing::warn!(%error, "the database cannot be reached: {error}");
                 Self::unavailable()
