@@ -2,6 +2,7 @@
 
 mod deploy;
 mod coding_agents;
+mod deployment;
 mod gateway;
 mod llama;
 mod rabbitmq;

@@ -1,0 +1,33 @@
+//! A deployment through a failover and through an upgrade. The scripts start their own servers.
+
+use anyhow::{Context, Result, ensure};
+use devart_stack::postgres::Postgres;
+
+use crate::sdk::python;
+use crate::support::program;
+
+async fn run(script: &str) -> Result<()> {
+    let mut command = python("../tests/real")?;
+    command.args(["-B", script]);
+    for program in [program::path("devart")?, Postgres::require()?.bin("initdb")] {
+        command.arg(program.parent().context("a folder")?);
+    }
+    let output = command.output().await?;
+    let said = [output.stdout, output.stderr].concat();
+    ensure!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&said)
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_failover_under_load_loses_nothing_that_was_acknowledged() -> Result<()> {
+    run("failover.py").await
+}
+
+#[tokio::test]
+async fn work_in_flight_on_0_3_0_is_finished_after_the_upgrade() -> Result<()> {
+    run("upgrade.py").await
+}
