@@ -4,6 +4,7 @@ mod example_agent;
 mod own_login;
 mod suites;
 mod surroundings;
+mod typescript;
 
 use std::path::{Path, PathBuf};
 
