@@ -1,7 +1,7 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
-mod deploy;
 mod coding_agents;
+mod deploy;
 mod deployment;
 mod gateway;
 mod llama;

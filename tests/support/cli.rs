@@ -42,6 +42,21 @@ pub fn command(database_url: &str, arguments: &[&str]) -> Result<Command> {
     Ok(command)
 }
 
+/// The command without a database or an API, and with its config directory in this folder.
+pub fn without_database(config: &Folder, arguments: &[&str]) -> Result<Command> {
+    let mut command = command("", arguments)?;
+    for name in [
+        "DATABASE_URL",
+        "DEVART_API_URL",
+        "DEVART_TOKEN",
+        "DEVART_SERVICE_KEY",
+    ] {
+        command.env_remove(name);
+    }
+    command.env("XDG_CONFIG_HOME", config.path(""));
+    Ok(command)
+}
+
 /// Runs it to its end.
 pub fn run(command: &mut Command) -> Result<Ran> {
     let output = command.output()?;

@@ -17,10 +17,21 @@ const JOBS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "Connect to an installation",
+        &[
+            "login https://devart.example.org",
+            "logout",
+            "completion bash",
+        ],
+    ),
+    (
         "Set up agents and work",
         &[
             "agent register reviewer --capability code-review",
             "model add smart --provider openai --upstream gpt-5-mini --budget 20/day",
+            "service add search-api --budget 10/day",
+            "budget set agent reviewer 5/day",
+            "task create 'Summarize the report' --capability summarize --follow",
             "workflow run research --var 'question=What is a lease?' --follow",
             "schedule add nightly --workflow report --cron '0 3 * * *'",
             "knowledge import docs",

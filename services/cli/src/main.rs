@@ -10,12 +10,13 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
-    agent, approval, backup, costs, github, knowledge, marketplace, migrate, model, outbox,
-    restore, sandbox, schedule, service_account, settings, stop, telegram, token, user, why,
-    workflow,
+    agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
+    outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
+    token, user, why, workflow,
 };
-use devart_operator::names;
 use devart_operator::people::Role;
+use devart_operator::table::Format;
+use devart_operator::{names, remote};
 use devart_stack::commands::{doctor, down, init, stand_in, status, up, with_assertions};
 use devart_stack::{logs, setup, supervisor};
 use nix::sys::stat::{Mode, umask};
@@ -87,7 +88,22 @@ enum Command {
         #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..=token::MOST_HOURS))]
         hours: u32,
     },
-    /// Register agents
+    /// Log in to an installation, so that commands use its API
+    Login(login::Login),
+    /// End the stored session
+    Logout,
+    /// Print a completion script for a shell
+    Completion { shell: clap_complete::Shell },
+    /// Create, list, inspect, cancel and retry tasks
+    #[command(subcommand)]
+    Task(task::Task),
+    /// Paid services and their budgets
+    #[command(subcommand)]
+    Service(service::Service),
+    /// Budgets of agents, tasks, runs, users and the installation
+    #[command(subcommand)]
+    Budget(budget::Budget),
+    /// Register and manage agents
     #[command(subcommand)]
     Agent(Agent),
     /// Models that the gateway can call: add, list, remove
@@ -121,6 +137,8 @@ enum Command {
     Settings {
         #[command(subcommand)]
         command: Option<settings::Settings>,
+        #[command(flatten)]
+        format: Format,
     },
     /// Manage GitHub rules, webhook deliveries and the GitHub App
     #[command(subcommand)]
@@ -187,6 +205,8 @@ enum Agent {
     },
     /// Run a command, or a coding agent such as Codex, for each task
     Run(devart_runner::Options),
+    #[command(flatten)]
+    Manage(agent::Manage),
 }
 
 fn main() -> ExitCode {
@@ -258,9 +278,15 @@ async fn run(command: Command) -> Result<()> {
             print(agent::register(&name, &capabilities).await)
         }
         Command::Agent(Agent::Run(options)) => {
-            let url = std::env::var("DEVART_API_URL")?;
-            devart_runner::run(options, &url, agent::register).await
+            devart_runner::run(options, &remote::api_url()?, agent::register).await
         }
+        Command::Agent(Agent::Manage(command)) => agent::manage(command).await,
+        Command::Login(it) => login::login(&it).await,
+        Command::Logout => login::logout().await,
+        Command::Completion { shell } => print_completion(shell),
+        Command::Task(command) => task::run(command).await,
+        Command::Service(command) => service::run(command).await,
+        Command::Budget(command) => budget::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Model(command) => model::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,
@@ -270,7 +296,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Schedule(command) => schedule::run(command).await,
         Command::Marketplace(command) => marketplace::run(command).await,
         Command::Knowledge(command) => knowledge::run(command).await,
-        Command::Settings { command } => settings::run(command).await,
+        Command::Settings { command, format } => settings::run(command, format).await,
         Command::Github(command) => github::run(command).await,
         Command::Telegram(it) => telegram::run(&it).await,
         Command::Inbox(it) => approval::inbox(&it).await,
@@ -289,6 +315,13 @@ async fn run(command: Command) -> Result<()> {
         Command::StandIn { bridge, port } => stand_in::run(&bridge, port).await,
         Command::Supervise { .. } => unreachable!("main runs it without this runtime"),
     }
+}
+
+fn print_completion(shell: clap_complete::Shell) -> Result<()> {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Arguments::command(), "devart", &mut script);
+    output::print(&String::from_utf8(script)?);
+    Ok(())
 }
 
 fn print_schema() -> Result<()> {

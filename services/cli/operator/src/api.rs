@@ -128,7 +128,13 @@ impl Api {
         success(path, answer(request).await?)
     }
 
-    async fn send(&self, method: Method, path: &str, body: Option<&Value>) -> Result<(u16, Value)> {
+    /// Any request. Returns the status and the body, also of a refusal.
+    pub async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<(u16, Value)> {
         answer(self.request(method, path, body)).await
     }
 
@@ -164,7 +170,12 @@ async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
         return Ok((status, Value::Null));
     }
     let value = serde_json::from_str(&body);
-    let value = value.with_context(|| format!("the API's response is not JSON: {body}"))?;
+    if value.is_err() && status >= 300 {
+        // A proxy's error page.
+        return Ok((status, Value::Null));
+    }
+    let start: String = body.chars().take(100).collect();
+    let value = value.with_context(|| format!("the API's response is not JSON: {start}"))?;
     Ok((status, value))
 }
 

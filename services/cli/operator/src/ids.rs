@@ -41,7 +41,7 @@ impl GivenId {
         Uuid::parse_str(&self.0).ok()
     }
 
-    fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.0.len() == 8 && self.0.bytes().all(|it| it.is_ascii_hexdigit())
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use devart_common::database;
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
@@ -40,8 +40,13 @@ impl Target {
         let (installation, layout) = match (clone, std::env::var(DATABASE_URL)) {
             (Ok(clone), _) => clone,
             (Err(_), Ok(url)) if !url.is_empty() => return Ok(from_environment(url)),
+            (Err(_), _) if crate::remote::is_configured() => bail!(
+                "this command needs the database, and does not work through the API. Set \
+                 DATABASE_URL, or run it in a clone where `devart up` has run"
+            ),
             (Err(error), _) => {
-                return Err(error.context("Not connected. Set DATABASE_URL, or run `devart up`"));
+                let advice = "Not connected. Run `devart login URL` or set DATABASE_URL";
+                return Err(error.context(advice));
             }
         };
         let recorded = installation.database_url();

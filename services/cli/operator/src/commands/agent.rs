@@ -1,12 +1,78 @@
-//! `devart agent register`: a new agent and its key.
+//! `devart agent`: register, list, deactivate and activate agents.
 
 use anyhow::{Context, Result, anyhow};
+use clap::{Args, Subcommand};
 use devart_common::database;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::Connection;
+
+use crate::api;
+use crate::ids::GivenId;
+use crate::remote::Remote;
+use crate::table::{Column, Format};
+
+const COLUMNS: &[Column] = &[
+    ("ID", "id"),
+    ("NAME", "name"),
+    ("STATUS", "status"),
+    ("TASKS", "active_task_count"),
+    ("LAST HEARTBEAT", "last_heartbeat_at"),
+    ("CAPABILITIES", "capabilities"),
+];
+
+/// What can be done with registered agents.
+#[derive(Debug, Subcommand)]
+pub enum Manage {
+    /// List agents, newest first
+    List(Format),
+    /// Deactivate an agent, so that it can no longer work
+    Deactivate(Named),
+    /// Activate a deactivated agent
+    Activate(Named),
+}
+
+/// A registered agent.
+#[derive(Debug, Args)]
+pub struct Named {
+    /// The agent's name or id
+    #[arg(value_parser = GivenId::or_name)]
+    agent: GivenId,
+}
+
+/// Runs the command through the API.
+pub async fn manage(command: Manage) -> Result<()> {
+    match command {
+        Manage::List(format) => {
+            let agents = Remote::to_read().await?.all("/api/agents").await?;
+            let advice = "No agents. Register one: devart agent register NAME";
+            format.list(agents, COLUMNS, advice);
+            Ok(())
+        }
+        Manage::Deactivate(it) => set_active(&it.agent, false).await,
+        Manage::Activate(it) => set_active(&it.agent, true).await,
+    }
+}
+
+async fn set_active(given: &GivenId, active: bool) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let id = remote.resolve(given, &["agent"]).await?;
+    let path = format!("/api/agents/{id}/activation");
+    remote.put(&path, &json!({"active": active})).await?;
+    match active {
+        true => say!("Activated {given}."),
+        false => say!("Deactivated {given}. To undo: devart agent activate {id}"),
+    }
+    Ok(())
+}
 
 /// Registers an agent; gives its key, which is nowhere else to be had.
 pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
+    if let Some(remote) = Remote::instead_of_database(false)? {
+        let body = json!({"name": name, "capabilities": capabilities});
+        let agent = remote.post("/api/agents/register", &body).await;
+        let agent = agent.with_context(|| format!("registering the agent {name}"))?;
+        return api::text(&agent, "api_key");
+    }
     let mut connection = super::connect_to_change().await?;
     let row: Value = sqlx::query_scalar("select devart.register_agent($1, $2)")
         .bind(name)

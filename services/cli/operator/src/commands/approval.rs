@@ -1,6 +1,8 @@
 //! `devart inbox`, `approve`, `reject`, `revise` and `delegate`: what waits for people, and votes.
 
-use anyhow::{Context, Result, anyhow};
+mod through_api;
+
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use devart_kit::invisible::is_invisible;
 use sqlx::types::Decimal;
@@ -9,7 +11,9 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::ids::GivenId;
-use crate::{names, people};
+use crate::remote::Remote;
+use crate::table::Format;
+use crate::{lists, names, people};
 
 /// Whose vote it is.
 #[derive(Debug, Args)]
@@ -23,7 +27,10 @@ pub struct Voter {
 #[derive(Debug, Args)]
 pub struct Inbox {
     /// Show one approval in full, with its exact action or its task
+    #[arg(conflicts_with = "json")]
     id: Option<GivenId>,
+    #[command(flatten)]
+    format: Format,
 }
 
 /// What is approved.
@@ -55,9 +62,9 @@ pub struct Delegate {
     /// The new approver
     #[arg(value_parser = names::email)]
     to: String,
-    /// The current approver
+    /// The current approver; omit it when you are logged in
     #[arg(long = "as", value_name = "EMAIL", value_parser = names::email)]
-    person: String,
+    person: Option<String>,
 }
 
 struct Decision<'a> {
@@ -72,7 +79,7 @@ fn comment(text: &str) -> Result<String, String> {
     names::line(text, 2000)
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(Default, sqlx::FromRow)]
 struct Waiting {
     id: Uuid,
     subject: String,
@@ -130,8 +137,15 @@ const TROUBLES: &str = "
 
 /// Shows what waits for people: approvals, then all else, the oldest first.
 pub async fn inbox(it: &Inbox) -> Result<()> {
-    let mut connection = super::connect().await?;
+    if it.format.json {
+        let filter = serde_json::json!({"limit": 1000});
+        return lists::INBOX.print(it.format, &filter).await.map(drop);
+    }
     let kinds = ["approval", "task", "run", "service", "agent"];
+    if let Some(remote) = Remote::instead_of_database(true)? {
+        return through_api::inbox(&remote, it.id.as_ref(), &kinds).await;
+    }
+    let mut connection = super::connect().await?;
     let id = match &it.id {
         Some(id) => Some(id.resolve(&mut connection, &kinds).await?),
         None => None,
@@ -149,13 +163,17 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .fetch_all(&mut connection)
         .await
         .context("looking at what failed or stands still")?;
-    match (&waiting[..], id) {
+    print_inbox(&waiting, &troubles, id.is_some());
+    close(connection).await
+}
+
+fn print_inbox(waiting: &[Waiting], troubles: &[Trouble], in_full: bool) {
+    match (waiting, in_full) {
         ([], _) if troubles.is_empty() => say!("The inbox is empty."),
-        ([one], Some(_)) => one.show(),
+        ([one], true) => one.show(),
         (all, _) => all.iter().for_each(Waiting::list),
     }
     troubles.iter().for_each(Trouble::list);
-    close(connection).await
 }
 
 /// Votes for it.
@@ -191,19 +209,32 @@ async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
 
 /// Gives somebody's vote to somebody else.
 pub async fn delegate(it: &Delegate) -> Result<()> {
-    let mut connection = super::connect().await?;
-    let to = people::account(&mut connection, &it.to).await?;
-    close(connection).await?;
+    let to = match Remote::instead_of_database(true)? {
+        Some(remote) => remote.user(&it.to).await?,
+        None => {
+            ensure!(
+                it.person.is_some(),
+                "name the current approver with --as EMAIL"
+            );
+            let mut connection = super::connect().await?;
+            let to = people::account(&mut connection, &it.to).await?;
+            close(connection).await?;
+            to
+        }
+    };
     let decision = Decision {
         approval: &it.id,
         name: "delegate",
         comment: None,
         delegate_to: Some(to),
     };
-    decide(&decision, Some(&it.person)).await
+    decide(&decision, it.person.as_deref()).await
 }
 
 async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
+    if let Some(remote) = Remote::instead_of_database(false)? {
+        return through_api::decide(&remote, decision, person).await;
+    }
     let mut connection = super::connect_to_change().await?;
     let approval_id = decision
         .approval
@@ -228,16 +259,21 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
     .await
     .map_err(refusal)?;
     transaction.commit().await.map_err(refusal)?;
-    match (decision.name, status.as_str()) {
+    // The statement began before the vote.
+    let progress = format!("{} of {quorum}", votes + 1);
+    print_outcome(decision, &status, is_own, &progress);
+    close(connection).await
+}
+
+fn print_outcome(decision: &Decision<'_>, status: &str, is_own: bool, progress: &str) {
+    match (decision.name, status) {
         ("delegate", _) => say!("Delegated."),
         ("revise", _) => say!("Sent back."),
         (_, "APPROVED") if is_own => say!("Approved, as their own request."),
         (_, "APPROVED") => say!("Approved."),
         (_, "REJECTED") => say!("Rejected."),
-        // The statement began before the vote.
-        _ => say!("Vote recorded: {} of {quorum}.", votes + 1),
+        _ => say!("Vote recorded: {progress}."),
     }
-    close(connection).await
 }
 
 /// As the API would, for this transaction.

@@ -1,5 +1,7 @@
 //! `devart costs`: what work costs, what it will, and why a task is flagged.
 
+mod through_api;
+
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use devart_common::{database, output};
@@ -8,6 +10,8 @@ use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
+use crate::remote::Remote;
+use crate::table::Format;
 use crate::{columns, names};
 
 /// What to tell of.
@@ -19,8 +23,10 @@ pub struct Costs {
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(i32).range(1..=3660))]
     days: i32,
     /// Unflag the task, giving the reason why its cost is expected
-    #[arg(long, value_name = "WHY", requires = "task", value_parser = reason)]
+    #[arg(long, value_name = "WHY", requires = "task", conflicts_with = "json", value_parser = reason)]
     unflag: Option<String>,
+    #[command(flatten)]
+    format: Format,
 }
 
 fn reason(text: &str) -> Result<String, String> {
@@ -116,6 +122,13 @@ struct Attempt {
 /// When there is no such task, it is not flagged and should be unflagged, or the database does not
 /// answer.
 pub async fn run(it: &Costs) -> Result<()> {
+    let remote = match it.format.json {
+        true => Some(Remote::to_read().await?),
+        false => Remote::instead_of_database(it.unflag.is_none())?,
+    };
+    if let Some(remote) = remote {
+        return through_api::run(&remote, it).await;
+    }
     let mut connection = super::connect_for(it.unflag.is_none()).await?;
     let task_id = match &it.task {
         Some(task) => Some(task.resolve(&mut connection, &["task"]).await?),
@@ -130,7 +143,7 @@ pub async fn run(it: &Costs) -> Result<()> {
 }
 
 async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
-    let mut is_empty = true;
+    let mut tables = Vec::new();
     for table in &TABLES {
         let rows: Vec<Vec<String>> = sqlx::query_scalar(table.rows)
             .bind(days)
@@ -138,15 +151,22 @@ async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
             .await
             .map_err(database::explain)
             .context("asking for costs")?;
+        tables.push(rows);
+    }
+    print_overview(tables, days);
+    Ok(())
+}
+
+/// Prints the rows of each of [`TABLES`].
+fn print_overview(tables: Vec<Vec<Vec<String>>>, days: i32) {
+    if tables.iter().all(Vec::is_empty) {
+        say!("Nothing was spent in the last {days} days.");
+    }
+    for (table, rows) in TABLES.iter().zip(tables) {
         if !rows.is_empty() {
-            is_empty = false;
             table.print(rows);
         }
     }
-    if is_empty {
-        say!("Nothing was spent in the last {days} days.");
-    }
-    Ok(())
 }
 
 impl Table {

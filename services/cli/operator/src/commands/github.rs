@@ -12,7 +12,9 @@ use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
 use super::workflow::refusal;
+use crate::lists;
 use crate::names;
+use crate::table::Format;
 
 /// What can be done about GitHub.
 #[derive(Debug, Subcommand)]
@@ -21,12 +23,16 @@ pub enum Github {
     Rules {
         #[command(subcommand)]
         command: Option<Rules>,
+        #[command(flatten)]
+        format: Format,
     },
     /// List webhook deliveries and their outcomes, newest first
     Deliveries {
         /// Maximum number of deliveries
         #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(i32).range(1..=1000))]
         limit: i32,
+        #[command(flatten)]
+        format: Format,
     },
     /// Ask GitHub to redeliver a webhook
     Redeliver {
@@ -87,24 +93,43 @@ pub struct SetRule {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Github) -> Result<()> {
+    if let Github::Rules {
+        command: None,
+        format,
+    } = &command
+        && lists::GITHUB_RULES
+            .print(*format, &serde_json::json!({}))
+            .await?
+    {
+        return Ok(());
+    }
+    if let Github::Deliveries { limit, format } = &command
+        && lists::DELIVERIES
+            .print(*format, &serde_json::json!({"limit": limit}))
+            .await?
+    {
+        return Ok(());
+    }
     if let Github::AppManifest(it) = &command {
         return app::show(it);
     }
     let is_read_only = matches!(
         command,
-        Github::Rules { command: None } | Github::Deliveries { .. }
+        Github::Rules { command: None, .. } | Github::Deliveries { .. }
     );
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
-        Github::Rules { command: None } => list_rules(db).await?,
+        Github::Rules { command: None, .. } => list_rules(db).await?,
         Github::Rules {
             command: Some(Rules::Set(it)),
+            ..
         } => set_rule(db, &it).await?,
         Github::Rules {
             command: Some(Rules::Remove { repository, event }),
+            ..
         } => remove_rule(db, &repository, &event).await?,
-        Github::Deliveries { limit } => deliveries(db, limit).await?,
+        Github::Deliveries { limit, .. } => deliveries(db, limit).await?,
         Github::Redeliver { delivery_id } => redeliver(db, &delivery_id).await?,
         Github::AppManifest(_) => unreachable!("it needs no database"),
     }

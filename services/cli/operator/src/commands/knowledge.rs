@@ -10,6 +10,9 @@ use clap::{Args, Subcommand};
 use devart_common::{database, output};
 use sqlx::{Connection, PgConnection};
 
+use crate::lists;
+use crate::table::Format;
+
 pub use import::{Imported, import};
 
 /// How long a search waits until what is asked has a vector.
@@ -24,7 +27,7 @@ pub enum Knowledge {
     /// Show the passages most relevant to a query
     Search(Search),
     /// Show the documents, the newest first
-    List,
+    List(Format),
     /// Delete a document
     Remove(Remove),
 }
@@ -63,13 +66,20 @@ pub struct Remove {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Knowledge) -> Result<()> {
-    let is_read_only = matches!(command, Knowledge::Search(_) | Knowledge::List);
+    if let Knowledge::List(format) = &command
+        && lists::DOCUMENTS
+            .print(*format, &serde_json::json!({}))
+            .await?
+    {
+        return Ok(());
+    }
+    let is_read_only = matches!(command, Knowledge::Search(_) | Knowledge::List(_));
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Knowledge::Import(it) => import::run(db, &it).await?,
         Knowledge::Search(it) => search(db, &it).await?,
-        Knowledge::List => list(db).await?,
+        Knowledge::List(_) => list(db).await?,
         Knowledge::Remove(it) => remove(db, &it.source).await?,
     }
     connection.close().await.context("closing the connection")

@@ -15,6 +15,8 @@ use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 
 use super::workflow::{explain, open};
+use crate::lists;
+use crate::table::Format;
 use crate::variables;
 
 /// What can be done with the marketplace.
@@ -96,6 +98,20 @@ pub struct Search {
     /// Sort by usage, most used first
     #[arg(long)]
     by_use: bool,
+    #[command(flatten)]
+    format: Format,
+}
+
+impl Search {
+    /// As the API's query parameters.
+    fn filter(&self) -> Value {
+        serde_json::json!({
+            "q": self.words.join(" "),
+            "tag": self.tag,
+            "type": self.kind.as_deref().map(str::to_uppercase),
+            "sort": self.by_use.then_some("use"),
+        })
+    }
 }
 
 /// An item by its name.
@@ -139,6 +155,11 @@ pub struct Card {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Marketplace) -> Result<()> {
+    if let Marketplace::Search(it) = &command
+        && lists::MARKETPLACE.print(it.format, &it.filter()).await?
+    {
+        return Ok(());
+    }
     if let Marketplace::Schema = command {
         output::print(AGENT_SCHEMA);
         return Ok(());

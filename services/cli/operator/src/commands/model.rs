@@ -1,12 +1,17 @@
 //! `devart model`: the models that the gateway can call.
 
+mod through_api;
+
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use devart_common::database;
 use rust_decimal::Decimal;
+use serde_json::json;
 use sqlx::{Connection, PgConnection};
 
-use crate::{columns, names};
+use crate::remote::Remote;
+use crate::table::Format;
+use crate::{columns, lists, names};
 
 /// What can be done with models.
 #[derive(Debug, Subcommand)]
@@ -14,7 +19,7 @@ pub enum Model {
     /// Add a model, or change the one with this name. Omitted options come from the price catalog
     Add(Box<Add>),
     /// List models with their prices and budgets
-    List,
+    List(Format),
     /// Remove a model; its spending stays in the ledger
     Remove {
         /// The model's name
@@ -71,13 +76,20 @@ struct Row {
     fallback: Option<String>,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command on the database or through the API.
 pub async fn run(command: Model) -> Result<()> {
-    let mut connection = super::connect_for(matches!(command, Model::List)).await?;
+    if let Model::List(format @ Format { json: true }) = command {
+        return lists::MODELS.print(format, &json!({})).await.map(drop);
+    }
+    let is_read_only = matches!(command, Model::List(_));
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
+    let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Model::Add(model) => add(db, &model).await?,
-        Model::List => list(db, None).await?,
+        Model::List(_) => list(db, None).await?,
         Model::Remove { name } => remove(db, &name).await?,
     }
     connection.close().await.context("closing the connection")
@@ -117,9 +129,13 @@ async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
     .bind(name)
     .fetch_all(db)
     .await?;
+    print_models(models);
+    Ok(())
+}
+
+fn print_models(models: Vec<Row>) {
     if models.is_empty() {
-        say!("No models. Add one: devart model add NAME");
-        return Ok(());
+        return say!("No models. Add one: devart model add NAME");
     }
     let head = [
         "model", "provider", "upstream", "input/M", "output/M", "budget", "spent", "fallback",
@@ -128,7 +144,6 @@ async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
     let mut rows = vec![head.map(str::to_owned).to_vec()];
     rows.extend(models.into_iter().map(Row::cells));
     columns::aligned(&rows).iter().for_each(|it| say!("{it}"));
-    Ok(())
 }
 
 async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
@@ -180,7 +195,7 @@ fn usd(text: &str) -> Result<Decimal, &'static str> {
         .ok_or("expected dollars, such as 2.50")
 }
 
-fn budget(text: &str) -> Result<(Decimal, &'static str), &'static str> {
+pub(super) fn budget(text: &str) -> Result<(Decimal, &'static str), &'static str> {
     let Some((amount, period)) = text.split_once('/') else {
         return Ok((usd(text)?, "none"));
     };

@@ -5,7 +5,9 @@ use clap::{Args, Subcommand};
 use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 
+use crate::lists;
 use crate::names;
+use crate::table::Format;
 
 /// What can be done with the outbox.
 #[derive(Debug, Subcommand)]
@@ -30,6 +32,8 @@ pub struct List {
     /// Maximum number of messages
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(i32).range(1..))]
     limit: i32,
+    #[command(flatten)]
+    format: Format,
 }
 
 /// What to deliver again.
@@ -62,6 +66,13 @@ pub struct Purge {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Outbox) -> Result<()> {
+    if let Outbox::List(it) = &command {
+        // JSON and the API list messages, also without a filter.
+        let filter = serde_json::json!({"topic": it.topic, "buried": it.buried, "limit": it.limit});
+        if lists::OUTBOX.print(it.format, &filter).await? {
+            return Ok(());
+        }
+    }
     let is_read_only = matches!(command, Outbox::List(_));
     let mut connection = super::connect_for(is_read_only).await?;
     match command {

@@ -1,14 +1,11 @@
 //! `devart sandbox`: where agents run what they do not trust.
 
-use std::env::var;
 use std::io::{IsTerminal, Write, stderr, stdout};
 use std::process;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand};
-use devart_common::installation::Installation;
-use devart_common::layout::Layout;
 use devart_common::{database, output};
 use devart_core::status::SandboxStatus;
 use reqwest::Method;
@@ -18,11 +15,12 @@ use sqlx::types::Decimal;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
-use super::token;
 use crate::api::Api;
 use crate::ids::GivenId;
+use crate::lists;
 use crate::people::Role;
-use crate::target::Target;
+use crate::remote::Remote;
+use crate::table::Format;
 use crate::{columns, names};
 
 /// How long one that is asked for may take before it runs.
@@ -53,6 +51,8 @@ pub struct List {
     /// Include sandboxes that have ended
     #[arg(long)]
     all: bool,
+    #[command(flatten)]
+    format: Format,
 }
 
 /// A sandbox to make.
@@ -120,6 +120,16 @@ fn reason(text: &str) -> Result<String, String> {
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's; what is done in
 /// a sandbox goes through the API.
 pub async fn run(command: Sandbox) -> Result<()> {
+    if let Sandbox::List(it) = &command
+        && lists::SANDBOXES
+            .print(
+                it.format,
+                &json!({"live": (!it.all).then_some(true), "limit": 1000}),
+            )
+            .await?
+    {
+        return Ok(());
+    }
     match command {
         Sandbox::Run(it) => run_in(&it).await,
         Sandbox::Logs(it) => logs(&it).await,
@@ -372,19 +382,9 @@ async fn full_id(api: &Api, given: &GivenId) -> Result<Uuid> {
     given.only(&ids, "sandbox")
 }
 
-/// The API of `DEVART_API_URL` with `DEVART_TOKEN`, or else this clone's, as a supervisor.
+/// The API with the user's credential, or else as a supervisor.
 async fn api() -> Result<Api> {
-    if let (Ok(url), Ok(token)) = (var("DEVART_API_URL"), var("DEVART_TOKEN")) {
-        return Api::new(url.trim_end_matches('/'), &token);
-    }
-    ensure!(
-        Target::find().is_ok_and(|it| it.is_of_clone()),
-        "this command uses the API: set DEVART_API_URL and DEVART_TOKEN, or run it without \
-         DATABASE_URL in a clone where `devart up` has run"
-    );
-    let layout = Layout::find()?;
-    let token = token::make(&layout, Role::Supervisor, 2).await?;
-    Api::new(Installation::open(&layout)?.get("API_URL")?, &token)
+    Remote::find(Role::Supervisor).await?.api().await
 }
 
 #[cfg(test)]

@@ -10,6 +10,8 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
+use crate::lists;
+use crate::table::Format;
 use crate::{names, variables};
 
 /// What can be done with schedules.
@@ -18,7 +20,7 @@ pub enum Schedule {
     /// Start a workflow on a cron schedule
     Add(Add),
     /// Show the schedules
-    List,
+    List(Format),
     /// Show the next starts
     Next(Next),
     /// Show recent starts, and why any were skipped
@@ -77,15 +79,20 @@ pub struct Next {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Schedule) -> Result<()> {
+    if let Schedule::List(format) = &command
+        && lists::SCHEDULES.print(*format, &json!({})).await?
+    {
+        return Ok(());
+    }
     let is_read_only = matches!(
         command,
-        Schedule::List | Schedule::Next(_) | Schedule::Starts(_)
+        Schedule::List(_) | Schedule::Next(_) | Schedule::Starts(_)
     );
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Schedule::Add(it) => add(db, &it).await?,
-        Schedule::List => list(db).await?,
+        Schedule::List(_) => list(db).await?,
         Schedule::Next(it) => next(db, &it).await?,
         Schedule::Starts(it) => starts(db, &it.name).await?,
         Schedule::Pause(it) => activate(db, &it.name, false).await?,

@@ -8,8 +8,10 @@ use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::lists;
 use crate::names;
 use crate::people::Role;
+use crate::table::Format;
 
 /// What can be done with service accounts.
 #[derive(Debug, Subcommand)]
@@ -17,7 +19,7 @@ pub enum ServiceAccount {
     /// Create a service account and print its key, which is shown only once
     Add(Add),
     /// List service accounts and their active keys
-    List,
+    List(Format),
     /// Create a second key; the old key works until it is revoked
     Rotate(Named),
     /// Revoke a key immediately
@@ -89,11 +91,18 @@ impl Scope {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: ServiceAccount) -> Result<()> {
-    let is_read_only = matches!(command, ServiceAccount::List);
+    if let ServiceAccount::List(format) = &command
+        && lists::SERVICE_ACCOUNTS
+            .print(*format, &serde_json::json!({}))
+            .await?
+    {
+        return Ok(());
+    }
+    let is_read_only = matches!(command, ServiceAccount::List(_));
     let mut connection = super::connect_for(is_read_only).await?;
     match command {
         ServiceAccount::Add(it) => add(&mut connection, &it).await?,
-        ServiceAccount::List => list(&mut connection).await?,
+        ServiceAccount::List(_) => list(&mut connection).await?,
         ServiceAccount::Rotate(it) => rotate(&mut connection, &it.name).await?,
         ServiceAccount::Revoke(it) => revoke(&mut connection, &it).await?,
         ServiceAccount::Remove(it) => remove(&mut connection, &it.name).await?,

@@ -7,6 +7,9 @@ use serde_json::Value;
 use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 
+use crate::lists;
+use crate::table::Format;
+
 /// What can be done with settings.
 #[derive(Debug, Subcommand)]
 pub enum Settings {
@@ -45,7 +48,14 @@ struct Setting {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's. Without a
 /// command: shows all.
-pub async fn run(command: Option<Settings>) -> Result<()> {
+pub async fn run(command: Option<Settings>, format: Format) -> Result<()> {
+    if command.is_none()
+        && lists::SETTINGS
+            .print(format, &serde_json::json!({}))
+            .await?
+    {
+        return Ok(());
+    }
     let is_read_only = matches!(command, None | Some(Settings::Get(_)));
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;

@@ -1,5 +1,7 @@
 //! `devart stop`, `devart pause` and `devart resume`: the brake.
 
+mod through_api;
+
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use devart_common::database;
@@ -8,6 +10,7 @@ use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::names;
+use crate::remote::Remote;
 
 /// What can be paused by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -70,6 +73,19 @@ impl Kind {
 
 /// Stops everything.
 pub async fn stop(it: &Stop) -> Result<()> {
+    match Remote::instead_of_database(false)? {
+        Some(remote) => {
+            let body = serde_json::json!({"reason": it.reason});
+            remote.post("/api/stop", &body).await?;
+        }
+        None => stop_in_database(it).await?,
+    }
+    say!("Stopped. Running tasks can finish and settle; nothing new starts.");
+    say!("To resume: devart resume");
+    Ok(())
+}
+
+async fn stop_in_database(it: &Stop) -> Result<()> {
     let mut connection = super::connect_to_change().await?;
     sqlx::query("select devart.emergency_stop($1)")
         .bind(&it.reason)
@@ -77,13 +93,20 @@ pub async fn stop(it: &Stop) -> Result<()> {
         .await
         .map_err(database::explain)
         .context("stopping")?;
-    say!("Stopped. Running tasks can finish and settle; nothing new starts.");
-    say!("To resume: devart resume");
     close(connection).await
 }
 
 /// Pauses an agent, a service, a run or a task.
 pub async fn pause(it: &Pause) -> Result<()> {
+    let id = match Remote::instead_of_database(false)? {
+        Some(remote) => through_api::pause(&remote, it).await?,
+        None => pause_in_database(it).await?,
+    };
+    say!("Paused. To resume: devart resume {} {id}", it.kind.as_str());
+    Ok(())
+}
+
+async fn pause_in_database(it: &Pause) -> Result<Uuid> {
     let kind = it.kind.as_str();
     let mut connection = super::connect_to_change().await?;
     let id = it.id.resolve(&mut connection, &[kind]).await?;
@@ -95,12 +118,15 @@ pub async fn pause(it: &Pause) -> Result<()> {
         .await
         .map_err(database::explain)
         .with_context(|| format!("pausing the {kind} {id}"))?;
-    say!("Paused. To resume: devart resume {kind} {id}");
-    close(connection).await
+    close(connection).await?;
+    Ok(id)
 }
 
 /// Lets it go on.
 pub async fn resume(it: &Resume) -> Result<()> {
+    if let Some(remote) = Remote::instead_of_database(false)? {
+        return through_api::resume(&remote, it).await;
+    }
     let mut connection = super::connect_to_change().await?;
     let query = match it.kind.zip(it.id.as_ref()) {
         Some((kind, id)) => sqlx::query_scalar("select devart.resume($1, $2)")
@@ -113,12 +139,16 @@ pub async fn resume(it: &Resume) -> Result<()> {
         .await
         .map_err(database::explain)
         .context("resuming")?;
+    print_resumed(was_stopped);
+    still_stopped(&mut connection).await?;
+    close(connection).await
+}
+
+fn print_resumed(was_stopped: bool) {
     match was_stopped {
         true => say!("Resumed."),
         false => say!("Nothing to resume."),
     }
-    still_stopped(&mut connection).await?;
-    close(connection).await
 }
 
 /// Says what is still in force, so that nobody wonders why nothing happens.
@@ -132,12 +162,16 @@ pub async fn still_stopped(connection: &mut sqlx::PgConnection) -> Result<()> {
             .await
             .context("looking at what is stopped")?;
     for (scope, id) in stops {
-        match id {
-            Some(id) => say!("Still paused: {scope} {id}"),
-            None => say!("Still stopped: everything (devart resume)"),
-        }
+        print_stop(&scope, id);
     }
     Ok(())
+}
+
+fn print_stop(scope: &str, id: Option<Uuid>) {
+    match id {
+        Some(id) => say!("Still paused: {scope} {id}"),
+        None => say!("Still stopped: everything (devart resume)"),
+    }
 }
 
 async fn close(connection: sqlx::PgConnection) -> Result<()> {

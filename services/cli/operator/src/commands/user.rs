@@ -14,7 +14,9 @@ use devart_kit::secret::Secret;
 use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 
+use crate::lists;
 use crate::people::{self, Role};
+use crate::table::Format;
 use crate::target::Target;
 use crate::{given_keys, names};
 
@@ -53,7 +55,7 @@ pub enum User {
         password_stdin: bool,
     },
     /// List users and invitations with their roles
-    List,
+    List(Format),
     /// Remove an account or an invitation
     Remove {
         #[arg(value_parser = names::email)]
@@ -87,7 +89,12 @@ impl Permission {
 
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: User) -> Result<()> {
-    let is_read_only = matches!(command, User::List);
+    if let User::List(format) = &command
+        && lists::USERS.print(*format, &serde_json::json!({})).await?
+    {
+        return Ok(());
+    }
+    let is_read_only = matches!(command, User::List(_));
     let mut connection = super::connect_for(is_read_only).await?;
     match command {
         User::Add {
@@ -101,7 +108,7 @@ pub async fn run(command: User) -> Result<()> {
             email,
             password_stdin,
         } => reset(&mut connection, &email, password_stdin).await?,
-        User::List => list(&mut connection).await?,
+        User::List(_) => list(&mut connection).await?,
         User::Remove { email } => remove(&mut connection, &email).await?,
     }
     connection.close().await.context("closing the connection")

@@ -1,14 +1,19 @@
 //! `devart why`: what a task waits for; without one, which tasks nothing moves on.
 
+mod through_api;
+
 use anyhow::{Context, Result};
 use clap::Args;
 use devart_common::{database, output};
 use serde::Deserialize;
-use sqlx::types::Json;
+use serde_json::{Value, json};
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
+use crate::lists;
+use crate::remote::Remote;
+use crate::table::{self, Format};
 
 const STUCK: &str = "
     select task_id, title::text, status::text, problem from devart.stuck order by since limit 100";
@@ -24,6 +29,8 @@ const ERRORS: &str = "
 pub struct Why {
     /// Task ID or its last 8 characters; omit it to list all stuck tasks
     task: Option<GivenId>,
+    #[command(flatten)]
+    format: Format,
 }
 
 /// What `devart.why` answers.
@@ -52,29 +59,42 @@ struct Mover {
 /// # Errors
 /// When there is no such task, or the database does not answer.
 pub async fn run(it: &Why) -> Result<()> {
+    if let Some(task) = &it.task {
+        if let Some(remote) = Remote::instead_of_database(true)? {
+            return through_api::tell(&remote, task, it.format).await;
+        }
+    } else if lists::STUCK
+        .print(it.format, &json!({"kind": "stuck", "limit": 100}))
+        .await?
+    {
+        return Ok(());
+    }
     let mut connection = super::connect().await?;
     match &it.task {
         Some(task) => {
             let task_id = task.resolve(&mut connection, &["task"]).await?;
-            tell(&mut connection, task_id).await?;
-            show_errors(&mut connection, task_id).await?;
+            tell(&mut connection, task_id, it.format).await?;
         }
         None => list_stuck(&mut connection).await?,
     }
     connection.close().await.context("closing the connection")
 }
 
-async fn tell(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
-    let Json(answer): Json<Answer> = sqlx::query_scalar("select devart.why($1)")
+async fn tell(connection: &mut PgConnection, task_id: Uuid, format: Format) -> Result<()> {
+    let answer: Value = sqlx::query_scalar("select devart.why($1)")
         .bind(task_id)
-        .fetch_one(connection)
+        .fetch_one(&mut *connection)
         .await
         .map_err(database::explain)
         .with_context(|| format!("asking about the task {task_id}"))?;
-    for line in answer.lines() {
+    if format.json {
+        table::print_json(&answer);
+        return Ok(());
+    }
+    for line in serde_json::from_value::<Answer>(answer)?.lines() {
         say!("{line}");
     }
-    Ok(())
+    show_errors(connection, task_id).await
 }
 
 /// For each failed attempt: the exception, then the traceback with its own line breaks.
@@ -146,8 +166,6 @@ impl Mover {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -1,6 +1,7 @@
 //! `devart workflow`: workflows as files, and their runs.
 
 pub mod follow;
+mod through_api;
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -17,6 +18,9 @@ use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
 use crate::ids::GivenId;
+use crate::lists;
+use crate::remote::Remote;
+use crate::table::Format;
 use crate::variables;
 use crate::yaml::{self, Document};
 
@@ -28,7 +32,7 @@ pub enum Workflow {
     /// Show what `apply` would change
     Diff(File),
     /// Show the newest version of each workflow
-    List,
+    List(Format),
     /// Show a stored workflow, or validate a file
     Show(Shown),
     /// Start a run
@@ -111,7 +115,7 @@ pub struct Fork {
     follow: bool,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command on the database or through the API.
 pub async fn run(command: Workflow) -> Result<()> {
     if let Workflow::Schema = command {
         output::print(JSON_SCHEMA);
@@ -119,14 +123,26 @@ pub async fn run(command: Workflow) -> Result<()> {
     }
     let is_read_only = matches!(
         command,
-        Workflow::Diff(_) | Workflow::List | Workflow::Show(_) | Workflow::Status(_)
+        Workflow::Diff(_) | Workflow::List(_) | Workflow::Show(_) | Workflow::Status(_)
     );
+    // The API cannot validate a file without storing it.
+    let needs_database = matches!(&command, Workflow::Show(it) if it.is_file());
+    if !needs_database && let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
+    if let Workflow::List(format) = command
+        && lists::WORKFLOWS
+            .print(format, &serde_json::json!({}))
+            .await?
+    {
+        return Ok(());
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Workflow::Apply(it) => apply(db, &it.file).await?,
         Workflow::Diff(it) => diff(db, &it.file).await?,
-        Workflow::List => list(db).await?,
+        Workflow::List(_) => list(db).await?,
         Workflow::Show(it) => show(db, &it).await?,
         Workflow::Run(it) => start(db, &it).await?,
         Workflow::Status(it) => {
@@ -248,17 +264,19 @@ async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
 
 async fn diff(db: &mut PgConnection, file: &Path) -> Result<()> {
     let document = open_checked(db, file).await?;
-    let before = newest(db, &document.value).await?;
+    print_changes(newest(db, &document.value).await?, &document.value);
+    Ok(())
+}
+
+fn print_changes(before: Option<(i32, Value)>, after: &Value) {
     let Some((version, before)) = before else {
-        say!("there is no such workflow yet");
-        return Ok(());
+        return say!("there is no such workflow yet");
     };
-    let changes = changes(&before, &document.value);
+    let changes = changes(&before, after);
     match changes.is_empty() {
         true => say!("nothing differs from version {version}"),
         false => changes.iter().for_each(|change| say!("{change}")),
     }
-    Ok(())
 }
 
 /// Each part that differs, by its path, as a line for what was and one for what is.
@@ -335,16 +353,21 @@ async fn find(db: &mut PgConnection, it: &Named) -> Result<(Uuid, Value)> {
     found.with_context(|| format!("there is no such workflow: {}", it.name))
 }
 
+impl Shown {
+    fn is_file(&self) -> bool {
+        let ending = Path::new(&self.workflow)
+            .extension()
+            .and_then(OsStr::to_str);
+        let ending = ending.map(str::to_ascii_lowercase);
+        self.version.is_none() && matches!(ending.as_deref(), Some("yaml" | "yml" | "json"))
+    }
+}
+
 async fn show(db: &mut PgConnection, it: &Shown) -> Result<()> {
-    let file = Path::new(&it.workflow);
-    let ending = file
-        .extension()
-        .and_then(OsStr::to_str)
-        .map(str::to_ascii_lowercase);
-    let definition = match (ending.as_deref(), it.version) {
-        (Some("yaml" | "yml" | "json"), None) => open_checked(db, file).await?.value,
-        (_, version) => {
-            let name = it.workflow.clone();
+    let definition = match it.is_file() {
+        true => open_checked(db, Path::new(&it.workflow)).await?.value,
+        false => {
+            let (name, version) = (it.workflow.clone(), it.version);
             find(db, &Named { name, version }).await?.1
         }
     };

@@ -8,10 +8,15 @@ use devart_common::output;
 use devart_core::status::RunStatus;
 use rust_decimal::Decimal;
 use rustix::termios::tcgetwinsize;
+use serde_json::Value;
 use sqlx::{FromRow, PgConnection};
 use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
+
+use crate::remote::Remote;
+use crate::table::{decimal, plain};
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(500);
 /// With what follows them, all but the reason fits into 80.
@@ -51,10 +56,24 @@ struct Line {
 /// # Errors
 /// There is no such run; with `follow` also when it has not ended well.
 pub async fn show(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
+    draw(async || look(db, run_id).await, follow).await
+}
+
+/// As [`show`], through the API.
+pub(super) async fn show_through_api(remote: &Remote, run_id: Uuid, follow: bool) -> Result<()> {
+    let path = format!("/api/workflow-runs/{run_id}");
+    let look = async || match follow {
+        true => from_response(&remote.poll(&path).await?),
+        false => from_response(&remote.get(&path).await?),
+    };
+    draw(look, follow).await
+}
+
+async fn draw(mut look: impl AsyncFnMut() -> Result<(Run, Vec<Line>)>, follow: bool) -> Result<()> {
     let is_terminal = std::io::stdout().is_terminal();
     let mut before = String::new();
     loop {
-        let (run, lines) = look(db, run_id).await?;
+        let (run, lines) = look().await?;
         let (columns, rows) = size();
         let status: RunStatus = run.status.parse()?;
         if !follow || !matches!(status, RunStatus::Running | RunStatus::Paused) {
@@ -166,6 +185,37 @@ async fn look(db: &mut PgConnection, run_id: Uuid) -> Result<(Run, Vec<Line>)> {
     .fetch_all(db)
     .await?;
     let lines = tree(&run, &templates);
+    Ok((run, lines))
+}
+
+fn from_response(response: &Value) -> Result<(Run, Vec<Line>)> {
+    let time = |at: &Value| OffsetDateTime::parse(at.as_str()?, &Rfc3339).ok();
+    let seconds = |it: &Value| {
+        let end = time(&it["finished_at"]).unwrap_or_else(OffsetDateTime::now_utc);
+        Some((end - time(&it["started_at"])?).as_seconds_f64().max(0.0))
+    };
+    let count = |it: &Value| i32::try_from(it.as_i64()?).ok();
+    let run = Run {
+        workflow: plain(&response["workflow"]),
+        version: serde_json::from_value(response["version"].clone())?,
+        status: plain(&response["status"]),
+        reason: response["reason"].as_str().map(str::to_owned),
+        seconds: seconds(response).unwrap_or_default(),
+        cost_usd: decimal(&response["cost_usd"]).unwrap_or_default(),
+    };
+    let template = |it: &Value| Template {
+        key: plain(&it["key"]),
+        level: count(&it["level"]).unwrap_or_default(),
+        status: plain(&it["status"]),
+        reason: it["reason"].as_str().map(str::to_owned),
+        items: count(&it["items"]),
+        done: count(&it["done"]).unwrap_or_default(),
+        started_at: time(&it["started_at"]),
+        seconds: seconds(it),
+        cost_usd: decimal(&it["cost_usd"]).unwrap_or_default(),
+    };
+    let templates = response["templates"].as_array().into_iter().flatten();
+    let lines = tree(&run, &templates.map(template).collect::<Vec<_>>());
     Ok((run, lines))
 }
 

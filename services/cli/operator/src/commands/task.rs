@@ -1,0 +1,238 @@
+//! `devart task`: create, inspect, cancel and retry tasks.
+
+mod logs;
+
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use devart_common::text_file;
+use devart_core::status::{TaskPriority, TaskStatus};
+use serde_json::{Value, json};
+
+use crate::ids::GivenId;
+use crate::remote::{Remote, without_nulls};
+use crate::table::{self, Column, Format};
+use crate::{api, names};
+
+const COLUMNS: &[Column] = &[
+    ("ID", "id"),
+    ("STATUS", "status"),
+    ("PRIORITY", "priority"),
+    ("CREATED", "created_at"),
+    ("TITLE", "title"),
+];
+
+const FIELDS: &[Column] = &[
+    ("id", "id"),
+    ("title", "title"),
+    ("status", "status"),
+    ("priority", "priority"),
+    ("trust", "trust"),
+    ("capabilities", "required_capabilities"),
+    ("agent", "agent_id"),
+    ("run", "workflow_run_id"),
+    ("parent", "parent_task_id"),
+    ("attempt", "attempt"),
+    ("created", "created_at"),
+    ("finished", "finished_at"),
+    ("description", "description"),
+    ("payload", "payload"),
+    ("result", "result"),
+    ("last error", "last_error"),
+];
+
+/// What can be done with tasks.
+#[derive(Debug, Subcommand)]
+pub enum Task {
+    /// Create a task and print its id
+    Create(Box<Create>),
+    /// List tasks, newest first
+    List(List),
+    /// Show a task with its input and result
+    Show {
+        /// Task ID or its last 8 characters
+        id: GivenId,
+        #[command(flatten)]
+        format: Format,
+    },
+    /// Cancel a task
+    Cancel {
+        /// Task ID or its last 8 characters
+        id: GivenId,
+        /// Reason stored in the task's history
+        #[arg(long)]
+        reason: Option<String>,
+    },
+    /// Retry a failed task
+    Retry {
+        /// Task ID or its last 8 characters
+        id: GivenId,
+    },
+    /// Print a task's log
+    Logs(logs::Logs),
+}
+
+/// A new task.
+#[derive(Debug, Args)]
+pub struct Create {
+    /// One line that says what to do
+    title: String,
+    /// Instructions for the agent
+    #[arg(long)]
+    description: Option<String>,
+    /// Read the description from a file
+    #[arg(long, value_name = "FILE", conflicts_with = "description")]
+    description_file: Option<PathBuf>,
+    /// A required capability; may be repeated
+    #[arg(long = "capability", value_name = "NAME", value_parser = names::name)]
+    capabilities: Vec<String>,
+    /// Input for the agent
+    #[arg(long, value_name = "JSON", value_parser = payload)]
+    payload: Option<Value>,
+    /// critical, high, medium or low [default: medium]
+    #[arg(long, value_parser = priority)]
+    priority: Option<String>,
+    /// Name or id of the service that pays for the task
+    #[arg(long, value_parser = GivenId::or_name)]
+    service: Option<GivenId>,
+    /// A task that must finish first; may be repeated
+    #[arg(long, value_name = "TASK")]
+    depends_on: Vec<GivenId>,
+    /// Wait for an approval before the task starts
+    #[arg(long)]
+    needs_approval: bool,
+    /// Number of retries after a failure
+    #[arg(long, value_name = "N")]
+    max_retries: Option<u32>,
+    /// Time limit of an attempt
+    #[arg(long, value_name = "SECONDS")]
+    timeout: Option<u32>,
+    /// Repeating the command with the same key creates no second task
+    #[arg(long, value_name = "KEY")]
+    idempotency_key: Option<String>,
+    /// Print the task's log until it finishes, then the task; fail unless it is DONE
+    #[arg(short, long, conflicts_with = "json")]
+    follow: bool,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// Which tasks to list.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Only tasks with this status, such as todo, in_progress, done or failed
+    #[arg(long, value_parser = status)]
+    status: Option<String>,
+    /// Only tasks of this agent, by name or id
+    #[arg(long, value_parser = GivenId::or_name)]
+    agent: Option<GivenId>,
+    /// Only tasks of this workflow run
+    #[arg(long)]
+    run: Option<GivenId>,
+    /// Only tasks with these words in the title
+    #[arg(long, value_name = "WORDS")]
+    search: Option<String>,
+    /// Maximum number of tasks
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
+    limit: u32,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// Runs the command through the API.
+pub async fn run(command: Task) -> Result<()> {
+    match command {
+        Task::Create(it) => create(&it).await,
+        Task::List(it) => list(&it).await,
+        Task::Show { id, format } => {
+            let remote = Remote::to_read().await?;
+            let id = remote.resolve(&id, &["task"]).await?;
+            format.fields(&remote.get(&format!("/api/tasks/{id}")).await?, FIELDS);
+            Ok(())
+        }
+        Task::Cancel { id, reason } => change(&id, "cancel", json!({"reason": reason})).await,
+        Task::Retry { id } => change(&id, "retry", json!({})).await,
+        Task::Logs(it) => logs::run(&it).await,
+    }
+}
+
+async fn create(it: &Create) -> Result<()> {
+    let description = match &it.description_file {
+        Some(file) => Some(text_file::read(file)?),
+        None => it.description.clone(),
+    };
+    let remote = Remote::to_change().await?;
+    let mut depends_on = Vec::new();
+    for given in &it.depends_on {
+        depends_on.push(remote.resolve(given, &["task"]).await?);
+    }
+    let body = without_nulls(json!({
+        "title": it.title,
+        "description": description,
+        "required_capabilities": it.capabilities,
+        "payload": it.payload,
+        "priority": it.priority,
+        "service_id": remote.resolve_option(it.service.as_ref(), "service").await?,
+        "depends_on": depends_on,
+        "needs_approval": it.needs_approval,
+        "max_retries": it.max_retries,
+        "timeout_seconds": it.timeout,
+        "idempotency_key": it.idempotency_key,
+    }));
+    let task = remote.post("/api/tasks", &body).await?;
+    let id = api::text(&task, "id")?;
+    match it.format.json {
+        true => table::print_json(&task),
+        false => say!("{id}"),
+    }
+    if it.follow {
+        let task = logs::follow(&remote, id.parse()?, it.format).await?;
+        it.format.fields(&task, FIELDS);
+        if task["status"] != "DONE" {
+            bail!("the task is {}", table::plain(&task["status"]));
+        }
+    }
+    Ok(())
+}
+
+async fn list(it: &List) -> Result<()> {
+    let remote = Remote::to_read().await?;
+    let filter = json!({
+        "status": it.status,
+        "agent_id": remote.resolve_option(it.agent.as_ref(), "agent").await?,
+        "workflow_run_id": remote.resolve_option(it.run.as_ref(), "run").await?,
+        "q": it.search,
+        "limit": it.limit,
+    });
+    let tasks = remote.list("/api/tasks", &filter).await?;
+    it.format.list(tasks, COLUMNS, "No tasks found.");
+    Ok(())
+}
+
+async fn change(given: &GivenId, action: &str, body: Value) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let id = remote.resolve(given, &["task"]).await?;
+    let path = format!("/api/tasks/{id}/{action}");
+    let task = remote.post(&path, &body).await?;
+    say!("task {id} is {}", api::text(&task, "status")?);
+    Ok(())
+}
+
+fn payload(text: &str) -> Result<Value, String> {
+    serde_json::from_str(text).map_err(|error| format!("it is not valid JSON: {error}"))
+}
+
+fn priority(text: &str) -> Result<String, &'static str> {
+    let parsed = text.to_uppercase().parse::<TaskPriority>();
+    let name = parsed.map(|it| it.to_string());
+    name.map_err(|_| "expected critical, high, medium or low")
+}
+
+fn status(text: &str) -> Result<String, String> {
+    let parsed = text.to_uppercase().replace('-', "_").parse::<TaskStatus>();
+    parsed.map(|it| it.to_string()).map_err(|_| {
+        let names: Vec<String> = TaskStatus::ALL.iter().map(ToString::to_string).collect();
+        format!("expected one of {}", names.join(", ").to_lowercase())
+    })
+}

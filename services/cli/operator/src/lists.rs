@@ -1,0 +1,225 @@
+//! Lists that the database and the API both have.
+
+use anyhow::Result;
+use devart_common::database;
+use serde_json::Value;
+use sqlx::Connection;
+
+use crate::remote::Remote;
+use crate::table::{self, Column, Format};
+use crate::target::Target;
+
+/// A list that is read through the API, or as JSON from the database.
+pub struct List {
+    path: &'static str,
+    columns: &'static [Column],
+    /// Returns a JSON array, with the API's member names. `$1` is the filter.
+    sql: &'static str,
+}
+
+macro_rules! as_json {
+    ($query:literal) => {
+        concat!("select coalesce(json_agg(r), '[]') from (", $query, ") r")
+    };
+}
+
+impl List {
+    /// Prints the list, unless the command should print it as text from the database: then it
+    /// returns false. The filter's members are the API's query parameters.
+    pub async fn print(&self, format: Format, filter: &Value) -> Result<bool> {
+        if let Some(remote) = Remote::instead_of_database(true)? {
+            let items = remote.list(self.path, filter).await?;
+            format.list(items, self.columns, "Nothing to list.");
+            return Ok(true);
+        }
+        if format.json {
+            let mut connection = Target::find()?.connect().await?;
+            let query = sqlx::query_scalar(self.sql).bind(filter);
+            let items = query.fetch_one(&mut connection).await;
+            table::print_json(&items.map_err(database::explain)?);
+            connection.close().await?;
+        }
+        Ok(format.json)
+    }
+}
+
+/// `devart inbox --json`
+pub const INBOX: List = List {
+    path: "/api/inbox",
+    columns: &[],
+    sql: as_json!("select id, kind, title, why, since, trust from devart.inbox(null, 1000)"),
+};
+
+/// `devart why --json`
+pub const STUCK: List = List {
+    path: "/api/inbox",
+    columns: &[("ID", "id"), ("TITLE", "title"), ("PROBLEM", "why")],
+    sql: as_json!(
+        "select task_id as id, title, problem as why, since from devart.stuck
+         order by since limit 100"
+    ),
+};
+
+/// `devart model list --json`
+pub const MODELS: List = List {
+    path: "/api/models",
+    columns: &[],
+    sql: as_json!("select * from devart.model_status order by name"),
+};
+
+/// `devart workflow list --json` from the database
+pub const WORKFLOWS: List = List {
+    path: "/api/workflows",
+    columns: &[],
+    sql: as_json!(
+        "select distinct on (name) id, name, version, description, is_active, definition, created_at
+         from devart.workflows order by name, version desc"
+    ),
+};
+
+/// `devart marketplace search`
+pub const MARKETPLACE: List = List {
+    path: "/api/marketplace",
+    columns: &[
+        ("NAME", "name"),
+        ("VERSION", "version"),
+        ("TYPE", "type"),
+        ("DESCRIPTION", "description"),
+    ],
+    sql: as_json!(
+        "select m.name, m.version, m.type, m.status, m.description
+         from devart.search_marketplace(
+             $1 ->> 'q', $1 ->> 'tag', ($1 ->> 'type')::devart.item_type, $1 ->> 'sort' is not null
+         ) s join devart.marketplace_items m on m.id = s.item_id order by s.place"
+    ),
+};
+
+/// `devart user list`
+pub const USERS: List = List {
+    path: "/api/users",
+    columns: &[
+        ("EMAIL", "email"),
+        ("ROLE", "role"),
+        ("LAST LOGIN", "last_sign_in_at"),
+    ],
+    sql: as_json!(
+        "select id, email, role, last_sign_in_at, invited_until, known_at
+         from devart_private.list_users()"
+    ),
+};
+
+/// `devart service-account list`
+pub const SERVICE_ACCOUNTS: List = List {
+    path: "/api/service-accounts",
+    columns: &[("NAME", "name"), ("ROLE", "role"), ("SCOPES", "scopes")],
+    sql: as_json!(
+        "select id, name, role, scopes, devart.service_account_keys(id) as keys, created_at
+         from devart.service_accounts order by name"
+    ),
+};
+
+/// `devart schedule list`
+pub const SCHEDULES: List = List {
+    path: "/api/schedules",
+    columns: &[
+        ("NAME", "name"),
+        ("WORKFLOW", "workflow"),
+        ("CRON", "cron"),
+        ("TIME ZONE", "time_zone"),
+        ("ACTIVE", "is_active"),
+        ("NEXT", "next_at"),
+    ],
+    sql: as_json!(
+        "select id, name, workflow, cron, time_zone, is_active, reason, next_at
+         from devart.schedules order by name"
+    ),
+};
+
+/// `devart knowledge list`
+pub const DOCUMENTS: List = List {
+    path: "/api/knowledge",
+    columns: &[
+        ("STATUS", "status"),
+        ("TRUST", "trust"),
+        ("TITLE", "title"),
+        ("SOURCE", "source"),
+    ],
+    sql: as_json!(
+        "select id, title, source, trust, status, error from devart.knowledge_base
+         where chunk_of is null order by id desc"
+    ),
+};
+
+/// `devart sandbox list`
+pub const SANDBOXES: List = List {
+    path: "/api/sandboxes",
+    columns: &[
+        ("ID", "id"),
+        ("STATUS", "status"),
+        ("AGENT", "agent_id"),
+        ("IMAGE", "image"),
+        ("EXPIRES", "expires_at"),
+        ("COST", "cost_usd"),
+    ],
+    sql: as_json!(
+        "select id, agent_id, status, image, cost_usd, expires_at, ended_at, reason
+         from devart.agent_sandboxes where $1 ->> 'live' is null or ended_at is null
+         order by id desc limit 1000"
+    ),
+};
+
+/// `devart settings`
+pub const SETTINGS: List = List {
+    path: "/api/settings",
+    columns: &[
+        ("KEY", "key"),
+        ("VALUE", "value"),
+        ("DEFAULT", "default_value"),
+        ("UNIT", "unit"),
+    ],
+    sql: as_json!("select * from devart.settings() order by key"),
+};
+
+/// `devart github rules`
+pub const GITHUB_RULES: List = List {
+    path: "/api/github/rules",
+    columns: &[
+        ("REPOSITORY", "repository"),
+        ("EVENT", "event"),
+        ("WORKFLOW", "workflow"),
+        ("CAPABILITIES", "required_capabilities"),
+    ],
+    sql: as_json!(
+        "select id, repository, event, workflow, required_capabilities, priority, trust
+         from devart.github_rules order by lower(repository), event"
+    ),
+};
+
+/// `devart github deliveries`
+pub const DELIVERIES: List = List {
+    path: "/api/webhooks/deliveries",
+    columns: &[
+        ("DELIVERY", "delivery_id"),
+        ("RECEIVED", "received_at"),
+        ("EVENT", "event"),
+        ("STATUS", "status"),
+        ("REASON", "reason"),
+    ],
+    sql: as_json!("select * from devart.webhook_deliveries(max_rows => ($1 ->> 'limit')::int)"),
+};
+
+/// `devart outbox list` with a filter
+pub const OUTBOX: List = List {
+    path: "/api/outbox",
+    columns: &[
+        ("ID", "id"),
+        ("TOPIC", "topic"),
+        ("STATE", "state"),
+        ("CREATED", "created_at"),
+        ("LAST ERROR", "last_error"),
+    ],
+    sql: as_json!(
+        "select * from devart_private.outbox_rows(
+             $1 ->> 'topic', ($1 ->> 'buried')::boolean, ($1 ->> 'limit')::int)"
+    ),
+};
