@@ -31,6 +31,7 @@ nav:
       - guides/marketplace.md
       - guides/github.md
       - guides/telegram.md
+      - guides/cli.md
       - guides/console.md
       - guides/realtime.md
       - guides/supabase-clients.md
