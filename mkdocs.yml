@@ -17,6 +17,7 @@ nav:
   - Guides:
       - guides/first-agent.md
       - guides/gateway.md
+      - guides/runner.md
       - guides/python.md
       - guides/typescript.md
       - guides/tasks.md
