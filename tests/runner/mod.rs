@@ -74,7 +74,7 @@ impl World {
     }
 
     pub async fn create(&self, arguments: Value) -> Result<Uuid> {
-        queue::create(&self.db.owner, arguments).await
+        Ok(queue::create(&self.db.owner, arguments).await?)
     }
 
     /// Waits until the task has this status.
