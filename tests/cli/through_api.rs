@@ -132,7 +132,9 @@ async fn the_api_and_the_database_give_the_same_results() -> Result<()> {
         "workflow show greet",
     ] {
         let from_database = devart(&db.url(), &words(line))?.ok().stdout;
-        assert_eq!(admin.ok(line)?, from_database.trim(), "{line}");
+        // JSON in the output is indented differently.
+        let compact = |text: &str| text.split_whitespace().collect::<String>();
+        assert_eq!(compact(&admin.ok(line)?), compact(&from_database), "{line}");
     }
     for list in [
         "inbox",

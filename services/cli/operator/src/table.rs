@@ -94,6 +94,9 @@ fn cell(item: &Value, member: &str) -> String {
 
 /// A member for people. Its name tells whether it is money or a time.
 fn text(item: &Value, member: &str) -> String {
+    if member == "remaining_usd" && item["budget_usd"].is_null() {
+        return String::new();
+    }
     let value = &item[member];
     if let Some(usd) = decimal(value).filter(|_| member.ends_with("_usd")) {
         let period = item["period"].as_str();

@@ -33,8 +33,8 @@ pub async fn login(it: &Login) -> Result<()> {
         it.password_stdin || stdin().is_terminal(),
         "there is no terminal to prompt on. Pass --email and --password-stdin"
     );
-    let health = Api::new(&url, "")?.get("/healthz").await;
-    health.with_context(|| format!("found no devart API at {url}"))?;
+    let settings = Api::new(&url, "")?.get("/auth/v1/settings").await;
+    settings.with_context(|| format!("found no devart login at {url}"))?;
     if is_unencrypted(&url) {
         warn!("warning: {url} does not use HTTPS, so your password is sent unencrypted");
     }

@@ -1,6 +1,6 @@
 //! The inbox and votes for a user who is logged in.
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, anyhow, ensure};
 use devart_common::output;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::{Decision, Trouble, Waiting, print_inbox, print_outcome};
 use crate::ids::GivenId;
-use crate::remote::{Remote, without_nulls};
+use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{decimal, plain};
 
 pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&str]) -> Result<()> {
@@ -57,11 +57,28 @@ pub(super) async fn decide(
         "delegate_to": decision.delegate_to,
     }));
     let path = format!("/api/approvals/{id}/decision");
-    let approval = remote.post(&path, &body).await?;
+    let approval = match remote.post(&path, &body).await {
+        Ok(approval) => approval,
+        Err(error) => return Err(explain(remote, id, error).await),
+    };
     let progress = format!("{} approvals are required", approval["quorum"]);
     let is_own = approval["is_own_request"] == true;
     print_outcome(decision, &plain(&approval["status"]), is_own, &progress);
     Ok(())
+}
+
+/// The inbox says why a user may not vote; the refusal itself does not.
+async fn explain(remote: &Remote, id: Uuid, error: Error) -> Error {
+    let is_forbidden = error
+        .downcast_ref::<Refusal>()
+        .is_some_and(|it| it.status == 403);
+    if is_forbidden
+        && let Ok(Some(item)) = item(remote, id).await
+        && let Some(objection) = item["objection"].as_str()
+    {
+        return anyhow!("permission denied: {objection}");
+    }
+    error
 }
 
 /// One item of the inbox, snoozed or not.
