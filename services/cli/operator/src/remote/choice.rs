@@ -23,7 +23,9 @@ impl Remote {
         let remote = match Target::find() {
             Ok(target) if !target.is_of_clone() => None,
             Ok(_) => match given_address() {
-                Ok(Some(url)) if !is_of_clone(&url) => Self::at(&url)?,
+                // A token for the clone's own API is there for agents and sandboxes.
+                Ok(Some(url)) if is_of_clone(&url) && given_credential().is_some() => None,
+                Ok(Some(url)) => Self::at(&url)?,
                 _ => None,
             },
             Err(_) => Self::without_database()?,
