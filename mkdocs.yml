@@ -18,6 +18,7 @@ nav:
       - guides/first-agent.md
       - guides/gateway.md
       - guides/runner.md
+      - guides/mcp.md
       - guides/python.md
       - guides/typescript.md
       - guides/tasks.md

@@ -21,6 +21,7 @@ mod installation;
 mod knowledge;
 mod kubernetes;
 mod marketplace;
+mod mcp;
 mod money;
 mod outbox;
 mod rabbitmq;

@@ -56,6 +56,13 @@ async fn gateway() -> Result<()> {
 }
 
 #[tokio::test]
+async fn mcp() -> Result<()> {
+    let printed = follow(include_str!("../../docs/guides/mcp.md")).await?;
+    assert_printed(&printed, &["Summarize the release", r#""isError":false"#]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn tasks() -> Result<()> {
     let printed = follow(include_str!("../../docs/guides/tasks.md")).await?;
     assert_printed(&printed, &["DONE", "Summarize the minutes"]);

@@ -5,4 +5,5 @@ mod deploy;
 mod deployment;
 mod gateway;
 mod llama;
+mod mcp;
 mod rabbitmq;

@@ -10,12 +10,13 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
+use crate::mcp;
 use crate::support::api::Api;
 use crate::support::budget::service;
 use crate::support::http::{Http, send};
 use crate::support::queue::{Claim, claim, complete, create};
 use crate::support::sandboxes::Runner;
-use crate::support::wait::ends_within;
+use crate::support::wait::{ends_within, eventually};
 use crate::support::{Agent, Database};
 
 const SECRET: &str = "a secret between them";
@@ -184,6 +185,40 @@ async fn a_command_goes_to_the_runner_and_what_came_of_it_to_the_agent() -> Resu
         .fetch_one(&world.db.owner)
         .await?;
     assert_eq!(noted["detail"], json!({"command": ["psql", "-c", ""]}));
+    Ok(())
+}
+
+#[tokio::test]
+async fn mcp_tools_create_a_sandbox_for_the_task_and_run_a_command_in_it() -> Result<()> {
+    let mut world = World::create().await?;
+    let client = world.client();
+    let held = &world.held;
+    let wish = json!({"image": "host", "task_id": held.task_id, "lease_token": held.lease_token});
+    let start = async {
+        let requested = "select id from devart.agent_sandboxes where task_id = $1";
+        let id: uuid::Uuid = eventually("the tool requests a sandbox", async || {
+            let query = sqlx::query_scalar(requested).bind(world.held.task_id);
+            query.fetch_one(&world.db.owner).await.ok()
+        })
+        .await;
+        world.runner.sees(id, "RUNNING").await?;
+        anyhow::Ok(id)
+    };
+    let create = mcp::result(&client, "create_sandbox", wish);
+    let (sandbox, id) = tokio::try_join!(create, start)?;
+    assert_eq!(sandbox["id"], json!(id));
+
+    let outcome = json!({"exit_code": 0, "stdout": "a", "stderr": "", "is_truncated": false});
+    let (command, said) = (
+        json!({"sandbox_id": id, "command": ["ls"]}),
+        format!(" \n{outcome}"),
+    );
+    let (result, asked) = tokio::try_join!(
+        mcp::result(&client, "run_in_sandbox", command),
+        world.answer("200 OK", &said),
+    )?;
+    assert_eq!(result, outcome);
+    assert_eq!(asked.line(), format!("post /sandboxes/{id}/exec"));
     Ok(())
 }
 

@@ -14,13 +14,15 @@ use crate::error::ApiError;
 use crate::http::{address_limit, base_path, observe, security_headers, timeout};
 use crate::openapi::{ApiDocument, DOCS_PATH, DOCUMENT_PATH, with_optional_bodies};
 use crate::state::AppState;
-use crate::{console, routes};
+use crate::{console, mcp, routes};
 
 /// Everything this process serves.
 pub fn router(state: AppState, cors: Option<CorsLayer>) -> Router {
     let (endpoints, document) = endpoints(state.issuer().is_ok()).split_for_parts();
     let document = with_optional_bodies(document);
+    let mcp = mcp::router(endpoints.clone().with_state(state.clone()));
     let router = endpoints
+        .merge(mcp)
         .merge(SwaggerUi::new(DOCS_PATH).url(DOCUMENT_PATH, document))
         .method_not_allowed_fallback(method_not_allowed)
         .layer(from_fn_with_state(

@@ -14,6 +14,7 @@ mod intake;
 mod issuer;
 mod limits;
 mod maintenance;
+mod mcp;
 mod model;
 mod openapi;
 mod password;

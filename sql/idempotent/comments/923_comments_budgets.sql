@@ -53,3 +53,5 @@ comment on function devart.end_service_price is
     'started is withdrawn. For admins.';
 comment on function devart.round_up_usd is
     'Rounds an amount up to a millionth of a dollar.';
+comment on function devart.my_budgets is
+    'Returns the budgets that apply to the calling agent, with what remains of each.';

@@ -338,6 +338,7 @@ grant select on devart.model_calls to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
+grant execute on function devart.my_budgets to devart_agent;
 
 -- The gateway begins and finishes calls for callers whose key it presents, and reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;

@@ -310,6 +310,7 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
+    ("devart_agent", "select devart.my_budgets()"),
     ("devart_agent", "select devart.append_task_logs('{message}', '{token}', array['line'])"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
         from devart.tasks t where t.id = '{message}'"),

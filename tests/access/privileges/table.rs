@@ -55,6 +55,7 @@ pub const MAY: &[(&str, &str)] = &[
         "----+--+---",
     ),
     ("delete from devart.task_logs", "-----------"),
+    ("select from devart.my_budgets()", "----++++---"),
     ("read: select from devart.task_waits", "-+++----++-"),
     ("read: select from devart.events", "-+++----++-"),
     ("read: select from devart.stuck", "-+++----++-"),

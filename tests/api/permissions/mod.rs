@@ -184,8 +184,12 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
 }
 
 /// What the API serves and its document does not tell, with who may call it.
-const UNDOCUMENTED: [(&str, &str); 11] = [
+const UNDOCUMENTED: [(&str, &str); 12] = [
     ("/api/docs", "everybody: the document, for people"),
+    (
+        "/mcp",
+        "whoever is signed in, with the tools of their role; tests/mcp/roles.rs",
+    ),
     ("/api/openapi.json", "everybody: the document itself"),
     (
         "/auth/v1/{*path}",
@@ -224,6 +228,7 @@ fn paths_of_the_source() -> Result<BTreeSet<String>> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/api/src");
     let mut paths = BTreeSet::from_iter(paths_in(&source.join("openapi.rs"))?);
     paths.extend(paths_in(&source.join("console.rs"))?);
+    paths.extend(paths_in(&source.join("mcp/mod.rs"))?);
     for folder in ["routes", "routes/auth"] {
         for entry in fs::read_dir(source.join(folder))? {
             let file = entry?.path();

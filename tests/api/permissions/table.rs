@@ -15,6 +15,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ("GET", "/api/agents", "", "-+++++++++-"),
     ("GET", "/api/services/{service}/prices", "", "-+++++++++-"),
     ("GET", "/api/budgets", "", "-+++----++-"),
+    ("GET", "/api/me/budgets", "", "----++++---"),
     ("GET", "/api/models", "", "-+++----++-"),
     (
         "POST",

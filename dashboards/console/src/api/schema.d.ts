@@ -2361,6 +2361,41 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/me/budgets": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the budgets that apply to me */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RemainingBudgets"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/me/telegram-link": {
         parameters: {
             query?: never;
@@ -10265,6 +10300,22 @@ export interface components {
              * @default false
              */
             unused?: boolean;
+        };
+        /** @description A budget as an agent that it limits sees it. */
+        RemainingBudget: {
+            budget_usd: components["schemas"]["Usd"];
+            /** @description A hard limit refuses; a soft one only alerts. */
+            hard_limit: boolean;
+            held_usd: components["schemas"]["Usd"];
+            remaining_usd: components["schemas"]["Usd"];
+            scope: components["schemas"]["BudgetScope"];
+            spent_usd: components["schemas"]["Usd"];
+            window_end: components["schemas"]["Timestamp"] | null;
+        };
+        /** @description The budgets that apply to an agent. */
+        RemainingBudgets: {
+            /** @description The one with the least remaining first. */
+            items: components["schemas"]["RemainingBudget"][];
         };
         /** @description Overrides for running a task again. */
         Replay: {

@@ -15,8 +15,8 @@ use crate::error::{ApiError, ApiResult};
 use crate::state::AppState;
 use crate::turns::Turn;
 
-const AGENT_KEY: &str = "x-agent-key";
-const SERVICE_KEY: &str = "x-service-key";
+pub const AGENT_KEY: &str = "x-agent-key";
+pub const SERVICE_KEY: &str = "x-service-key";
 
 /// An authenticated request's way to the database.
 pub struct Session {

@@ -53,6 +53,27 @@ pub struct Budget {
     pub created_at: Timestamp,
 }
 
+/// A budget as an agent that it limits sees it.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct RemainingBudget {
+    pub scope: BudgetScope,
+    pub budget_usd: Usd,
+    pub spent_usd: Usd,
+    pub held_usd: Usd,
+    pub remaining_usd: Usd,
+    /// A hard limit refuses; a soft one only alerts.
+    pub hard_limit: bool,
+    /// When it resets; null if it never does, or has just reset.
+    pub window_end: Option<Timestamp>,
+}
+
+/// The budgets that apply to an agent.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct RemainingBudgets {
+    /// The one with the least remaining first.
+    pub items: Vec<RemainingBudget>,
+}
+
 /// A budget to create; one per scope and id.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -8,12 +8,15 @@ use utoipa_axum::routes;
 use crate::auth::Session;
 use crate::data;
 use crate::error::ApiResult;
+use crate::model::budget::RemainingBudgets;
 use crate::model::session::Me;
 use crate::openapi::Problems;
 use crate::state::AppState;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(me))
+    OpenApiRouter::new()
+        .routes(routes!(me))
+        .routes(routes!(budgets))
 }
 
 /// Who am I
@@ -46,4 +49,17 @@ async fn me(session: Session) -> ApiResult<Json<Me>> {
         },
     };
     Ok(Json(me))
+}
+
+/// List the budgets that apply to me
+///
+/// For agents: the total budget, their own, and those of their tasks with their ancestors, runs and
+/// creators. The budgets of services are at `/api/services/status`.
+#[utoipa::path(
+    get, path = "/api/me/budgets", tag = "agent work",
+    responses((status = 200, body = RemainingBudgets), Problems),
+)]
+async fn budgets(session: Session) -> ApiResult<Json<RemainingBudgets>> {
+    let items = data::me::budgets(&mut *session.begin().await?).await?;
+    Ok(Json(RemainingBudgets { items }))
 }

@@ -1,0 +1,23 @@
+-- What an agent may know about the budgets that limit it.
+
+-- The budgets that apply to the calling agent's spending: with a task token, for that task;
+-- otherwise for all tasks that it is working on. No rows for other callers.
+create or replace function devart.my_budgets()
+returns table (
+    scope text, budget_usd numeric, spent_usd numeric, held_usd numeric, remaining_usd numeric,
+    hard_limit boolean, window_end timestamptz
+)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select b.scope::text, b.budget_usd, w.spent_usd, w.held_usd,
+           greatest(0, b.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
+           case when b.window_end > now() then nullif(b.window_end, 'infinity') end
+    from unnest(devart_private.budgets_of(devart.my_id(), devart.my_task_id())) mine (id)
+    join devart.budgets b on b.id = mine.id
+    -- A window that has ended counts as empty, even before the next one is opened.
+    cross join lateral (
+        select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
+               case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
+    where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
+    order by 5, b.id
+$$;

@@ -1,0 +1,22 @@
+server:
+  # These call the suite's own example tools, which devart does not have.
+  - tools-call-simple-text
+  - tools-call-image
+  - tools-call-audio
+  - tools-call-embedded-resource
+  - tools-call-mixed-content
+  - tools-call-error
+  - tools-call-with-progress
+  # devart offers only tools: no resources, prompts, completion or logging.
+  - completion-complete
+  - resources-list
+  - resources-read-text
+  - resources-read-binary
+  - resources-templates-read
+  - prompts-list
+  - prompts-get-simple
+  - prompts-get-with-args
+  - prompts-get-embedded-resource
+  - prompts-get-with-image
+  # Any Host and Origin is accepted, since every request needs a bearer token.
+  - dns-rebinding-protection
