@@ -26,6 +26,16 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @description The outcome of appending lines. */
+        AppendedLogLines: {
+            /**
+             * Format: int32
+             * @description How many of the lines were stored.
+             */
+            accepted: number;
+            /** @description The log is full: further lines are dropped. */
+            truncated: boolean;
+        };
         /**
          * @description The role of a user or a service account.
          * @enum {string}
@@ -207,6 +217,11 @@ export interface components {
         InBase64: {
             base64: string;
         };
+        /**
+         * @description The severity of a log line.
+         * @enum {string}
+         */
+        LogLevel: "debug" | "info" | "warning" | "error";
         /** @description An exact action that an agent asks for. */
         NewApproval: {
             /** @description The exact bytes to approve; at most 256 KiB. */
@@ -249,6 +264,12 @@ export interface components {
             name: string;
             /** @description Passed to the waiting tasks. */
             payload?: unknown;
+        };
+        /** @description A line to append. */
+        NewLogLine: {
+            level?: components["schemas"]["LogLevel"];
+            /** @description Cut at 8,192 characters. */
+            message: string;
         };
         /** @description A task to create. */
         NewTask: {
@@ -482,11 +503,6 @@ export interface components {
              * @default false
              */
             for_now?: boolean;
-            /** Format: uuid */
-            lease_token: string;
-        };
-        /** @description A task to requeue. */
-        TaskRelease: {
             /** Format: uuid */
             lease_token: string;
         };

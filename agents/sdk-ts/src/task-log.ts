@@ -1,16 +1,12 @@
 import { storable } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Logger } from "./runtime.js";
-
-type Level = "debug" | "info" | "warning" | "error";
+import type { Api } from "./schema.js";
 
 /** Appends lines to the task's log. They are sent in the background and never fail the task. */
 export type TaskLog = Record<"debug" | "info" | "warn" | "error", (message: string) => void>;
 
-interface Line {
-  level: Level;
-  message: string;
-}
+type Line = Api["NewLogLine"];
 
 const MAX_BUFFERED_LINES = 20_000;
 const MAX_BATCH_LINES = 1000;
@@ -41,7 +37,7 @@ export class LogBuffer {
     return this.#sending;
   }
 
-  #add(level: Level, message: unknown): void {
+  #add(level: Line["level"], message: unknown): void {
     if (this.#isTruncated || this.lease.signal.aborted) return;
     if (this.#lines.length >= MAX_BUFFERED_LINES) {
       this.#dropped++;
@@ -63,7 +59,7 @@ export class LogBuffer {
       while (lines.length > 0 && !this.#isTruncated) {
         const options = { idempotencyKey: crypto.randomUUID(), retrySeconds: 5 };
         const body = { lines: takeBatch(lines) };
-        const response = await this.lease.send<{ truncated: boolean }>("logs", body, options);
+        const response = await this.lease.send<Api["AppendedLogLines"]>("logs", body, options);
         this.#isTruncated = response.truncated;
       }
     } catch (error) {
