@@ -1,7 +1,7 @@
 // The console at Cloudflare: serves its files, and passes all that is the API's on to where that is,
 // so that browsers see one address (docs/guides/console.md).
 
-const OF_API = /^\/(api|auth|realtime|rest|account|config\.json)(\/|$)/;
+const OF_API = /^\/(api|auth|realtime|rest|mcp|account|config\.json)(\/|$)/;
 
 /** What the API tells browsers with its own copy of the page. */
 const PROTECTING = [

@@ -77,5 +77,5 @@ with Scratch() as scratch:
     assert "mock reply" in sql("select result from devart.tasks")
     calls = sql("select attempt, replayed, cost_usd > 0 from devart.model_calls order by attempt")
     assert calls.split() == ["1|f|t", "2|t|f"], calls
-    assert sql("select count(*) from devart.audit_budgets()") == "0"
+    assert sql("select count(*) from devart_private.audit_budgets()") == "0"
     run(*root, "apt-get", "remove", "-y", "devart")
