@@ -184,7 +184,7 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
 }
 
 /// What the API serves and its document does not tell, with who may call it.
-const UNDOCUMENTED: [(&str, &str); 13] = [
+const UNDOCUMENTED: [(&str, &str); 12] = [
     ("/api/docs", "everybody: the document, for people"),
     (
         "/mcp",
