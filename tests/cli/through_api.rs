@@ -221,6 +221,16 @@ async fn following_a_log_prints_each_line_once_and_ends_with_the_task() -> Resul
     Ok(())
 }
 
+#[tokio::test]
+async fn a_repeated_idempotency_key_creates_one_task() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = Admin::new(&db, &api).await?;
+    let create = "task create Deploy --idempotency-key build-7";
+    assert_eq!(admin.ok(create)?, admin.ok(create)?);
+    Ok(())
+}
+
 #[test]
 fn bash_completes_a_subcommand() -> Result<()> {
     let home = Folder::new()?;

@@ -171,5 +171,37 @@ async fn without_a_key_it_registers_one_agent_and_stays_that_agent() -> Result<(
         .fetch_one(&world.db.owner)
         .await?;
     assert_eq!(count, 1);
+
+    let revoke = "update devart_private.agent_api_keys set revoked_at = now()";
+    sqlx::query(revoke).execute(&world.db.owner).await?;
+    let refused = world
+        .command(&["--capability", "summarize", "--", "cat"])?
+        .env_remove("DEVART_API_KEY")
+        .env("DATABASE_URL", world.db.url())
+        .output()
+        .await?;
+    assert!(String::from_utf8(refused.stderr)?.contains("delete that file"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_cli_in_a_command_acts_as_the_task() -> Result<()> {
+    let world = World::start().await?;
+    let devart = crate::support::program::path("devart")?
+        .display()
+        .to_string();
+    let _runner = world.run(&[], &format!("'{devart}' stop Anything"))?;
+    let id = world
+        .create(json!({"title": "t", "max_retries": 0}))
+        .await?;
+    let error = world
+        .reaches(id, "FAILED")
+        .await
+        .last_error
+        .context("an error")?;
+    assert!(
+        error.contains("permission denied") && error.contains("DEVART_TASK_TOKEN"),
+        "{error}"
+    );
     Ok(())
 }

@@ -18,6 +18,8 @@ pub struct Api {
     pub url: String,
     /// A header that says who calls.
     credential: (&'static str, String),
+    /// Sent with every request.
+    pub idempotency_key: Option<String>,
 }
 
 impl Api {
@@ -29,6 +31,7 @@ impl Api {
             client,
             url: url.to_owned(),
             credential: bearer(token),
+            idempotency_key: None,
         })
     }
 
@@ -141,7 +144,10 @@ impl Api {
     fn request(&self, method: Method, path: &str, body: Option<&Value>) -> RequestBuilder {
         let (header, credential) = &self.credential;
         let request = self.client.request(method, self.at(path));
-        let request = request.header(*header, credential);
+        let mut request = request.header(*header, credential);
+        if let Some(key) = &self.idempotency_key {
+            request = request.header("Idempotency-Key", key);
+        }
         match body {
             Some(body) => request.json(body),
             None => request,

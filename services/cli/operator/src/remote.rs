@@ -123,6 +123,12 @@ impl Remote {
         self.send(Method::POST, path, Some(body)).await
     }
 
+    /// The same API, sending this idempotency key.
+    pub fn with_idempotency_key(mut self, key: Option<String>) -> Self {
+        self.api.idempotency_key = key;
+        self
+    }
+
     /// POST without a body.
     pub async fn post_empty(&self, path: &str) -> Result<Value> {
         self.send(Method::POST, path, None).await

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use devart_common::{random, say};
 use sha2::{Digest, Sha256};
 
-use crate::api::{Api, Failure};
+use crate::api::Api;
 
 /// Returns a client whose key the API has accepted.
 pub async fn connect(
@@ -26,14 +26,12 @@ pub async fn connect(
     let file = key_file(url, capabilities, program)?;
     if let Ok(key) = std::fs::read_to_string(&file) {
         let api = Api::new(url, &key)?;
-        let is_unknown = |it: &Failure| it.status == Some(401);
-        match check(&api, capabilities).await {
-            Err(error) if error.downcast_ref().is_some_and(is_unknown) => (),
-            checked => {
-                let context = || format!("using the agent key in {}", file.display());
-                return checked.map(|()| api).with_context(context);
-            }
-        }
+        // Registering again after a revocation would escape the agent's budget and pauses.
+        let checked = check(&api, capabilities).await;
+        return checked.map(|()| api).with_context(|| {
+            let file = file.display();
+            format!("using the agent key in {file} (delete that file to register a new agent)")
+        });
     }
     let name = format!("{program}-{}", random::word(6).to_lowercase());
     let key = register(&name, capabilities)
@@ -54,7 +52,12 @@ async fn check(api: &Api, capabilities: &[String]) -> Result<()> {
     let id = me["id"]
         .as_str()
         .context("the API did not name the agent")?;
-    let agent = api.get(&format!("/api/agents/{id}")).await?;
+    // An agent's list has only the agent itself.
+    let page = api.get("/api/agents").await?;
+    let mut agents = page["items"].as_array().into_iter().flatten();
+    let agent = agents
+        .find(|it| it["id"] == id)
+        .context("the key is not an agent's")?;
     let name = agent["name"].as_str().unwrap_or(id);
     let registered = agent["capabilities"].as_array();
     for capability in capabilities {
@@ -78,6 +81,8 @@ fn key_file(url: &str, capabilities: &[String], program: &str) -> Result<PathBuf
         .map(PathBuf::from)
         .or_else(|| Some(Path::new(&variable("HOME")?).join(".config")))
         .context("set DEVART_API_KEY, or HOME so that a new agent's key can be stored")?;
+    let mut capabilities = capabilities.to_vec();
+    capabilities.sort();
     let digest = Sha256::digest(format!("{url} {}", capabilities.join(" ")));
     let name = format!("{program}-{}.key", hex::encode(&digest[..6]));
     Ok(config.join("devart/agents").join(name))

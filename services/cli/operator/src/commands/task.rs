@@ -178,8 +178,8 @@ async fn create(it: &Create) -> Result<()> {
         "needs_approval": it.needs_approval,
         "max_retries": it.max_retries,
         "timeout_seconds": it.timeout,
-        "idempotency_key": it.idempotency_key,
     }));
+    let remote = remote.with_idempotency_key(it.idempotency_key.clone());
     let task = remote.post("/api/tasks", &body).await?;
     let id = api::text(&task, "id")?;
     match it.format.json {

@@ -14,7 +14,8 @@ use crate::session::Session;
 use crate::target::Target;
 
 const API_URL: &str = "DEVART_API_URL";
-const CREDENTIALS: [&str; 2] = ["DEVART_TOKEN", "DEVART_SERVICE_KEY"];
+/// A command that the runner started has the first, and must not act as the user who is logged in.
+const CREDENTIALS: [&str; 3] = ["DEVART_TASK_TOKEN", "DEVART_TOKEN", "DEVART_SERVICE_KEY"];
 const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";
 
 impl Remote {
