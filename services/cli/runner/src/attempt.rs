@@ -26,7 +26,7 @@ use crate::program::Program;
 /// Half of the API's limit for a result, which leaves room for JSON's escapes.
 const RESULT_BYTES: usize = 128 * 1024;
 const ERROR_BYTES: usize = 2000;
-/// A process that left the group can keep the pipes open for good.
+/// How long the last output may take. A process that left the group can keep the pipes open.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "OPENAI_API_KEY"];
@@ -78,7 +78,7 @@ impl Attempt<'_> {
         let mut process = Process::start(&mut command).with_context(starting)?;
 
         let (result, errors) = (Tail::new(RESULT_BYTES), Tail::new(ERROR_BYTES));
-        let (log, lines) = mpsc::channel(10_000);
+        let (log, lines) = mpsc::unbounded_channel();
         let stdout = process.child.stdout.take().context("no standard output")?;
         let stderr = process.child.stderr.take().context("no standard error")?;
         let mut copying = JoinSet::new();

@@ -14,8 +14,12 @@ use crate::leases::Lease;
 
 /// A longer line is logged in parts.
 const LINE_BYTES: u64 = 4096;
-/// With the line size, this keeps a request under the API's limit.
-const LINES_PER_REQUEST: usize = 100;
+/// The API takes 1,000 lines and 1 MiB, and JSON can make a text six times as long.
+const LINES_PER_REQUEST: usize = 1000;
+const BYTES_PER_REQUEST: usize = 150 * 1024;
+/// Bounds the memory of a stream's queued lines. A task's log is full before this is reached.
+const QUEUED_BYTES: usize = 16 * 1024 * 1024;
+const BYTES_PER_QUEUED_LINE: usize = 64;
 const CUT_MARK: &str = "[earlier output was cut]\n";
 
 /// The last bytes of a stream.
@@ -61,15 +65,16 @@ fn readable(bytes: &[u8], secrets: &[String]) -> String {
         .fold(text, |text, it| text.replace(it, "[token]"))
 }
 
-/// Reads a stream to its end. A full log queue slows the command down instead of losing lines.
+/// Reads a stream to its end. It never waits for the log, so a slow API cannot cut a result.
 pub async fn read(
     stream: impl AsyncRead + Unpin,
     tail: Tail,
-    log: mpsc::Sender<String>,
+    log: mpsc::UnboundedSender<String>,
     secrets: Vec<String>,
 ) {
     let mut stream = BufReader::new(stream);
     let mut line = Vec::new();
+    let mut queued = 0;
     loop {
         let start = line.len();
         let mut part = (&mut stream).take(LINE_BYTES);
@@ -83,17 +88,27 @@ pub async fn read(
             _ => Vec::new(),
         };
         let text = readable(&std::mem::replace(&mut line, rest), &secrets);
-        // The log stops listening when it is full or the lease has ended.
-        let _sent = log.send(text).await;
+        if queued < QUEUED_BYTES {
+            queued += text.len() + BYTES_PER_QUEUED_LINE;
+            // The log stops listening when it is full or the lease has ended.
+            let _sent = log.send(text);
+        }
     }
 }
 
 /// Appends lines to the task's log until all senders are gone or the log takes no more.
-pub async fn send(api: Api, lease: Lease, mut log: mpsc::Receiver<String>) {
+pub async fn send(api: Api, lease: Lease, mut log: mpsc::UnboundedReceiver<String>) {
     let path = format!("/api/tasks/{}/logs", lease.task_id);
-    let mut batch = Vec::new();
-    while log.recv_many(&mut batch, LINES_PER_REQUEST).await > 0 {
-        let lines: Vec<_> = batch.drain(..).map(|it| json!({"message": it})).collect();
+    while let Some(first) = log.recv().await {
+        let mut bytes = first.len();
+        let mut lines = vec![json!({"message": first})];
+        while lines.len() < LINES_PER_REQUEST
+            && bytes < BYTES_PER_REQUEST
+            && let Ok(next) = log.try_recv()
+        {
+            bytes += next.len();
+            lines.push(json!({"message": next}));
+        }
         let body = json!({"lease_token": lease.lease_token, "lines": lines});
         match api.change(Method::POST, &path, &body).await {
             Ok(response) if response["truncated"] == true => return,
