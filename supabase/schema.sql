@@ -5668,6 +5668,77 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0533_model_amounts.sql', 'f7e7213216f71729753c187323cd5e6f30e769bfa0797a1538ef4688affa23d4');
 commit;
 
+-- ---- sql/incremental/0540_task_logs.sql ----
+
+begin;
+-- The log lines of tasks.
+
+set local role devart_owner;
+
+create table devart.task_logs (
+    -- Not a foreign key, which would add a trigger to tasks. tasks_after_delete_steps deletes them.
+    task_id uuid not null,
+    seq int not null constraint task_logs_seq_check check (seq between 1 and 1000000000),
+    attempt int not null
+        constraint task_logs_attempt_check check (attempt between 0 and 1000000000),
+    logged_at timestamptz not null default clock_timestamp(),
+    level text not null
+        constraint task_logs_level_check check (level in ('debug', 'info', 'warning', 'error')),
+    message text not null,
+    total_bytes bigint not null,
+    truncated boolean not null default false,
+    primary key (task_id, seq)
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0540_task_logs.sql', '760963fa0e5bba57064a48b2385a3f9b4512213863f4f2467e9d8fee890133ff');
+commit;
+
+-- ---- sql/incremental/0550_scaler.sql ----
+
+begin;
+-- The login of an autoscaler such as KEDA, which may only call devart.backlog.
+
+do $$
+begin
+    -- Has no password until an operator sets one.
+    create role devart_scaler login noinherit;
+exception when duplicate_object or unique_violation then
+    -- Roles belong to the cluster: another database has created it already.
+    null;
+end
+$$;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0550_scaler.sql', '1fa4a71df710d8792f261affc8ad06866021917b66f9e7b3153d3e48343602e9');
+commit;
+
+-- ---- sql/incremental/0551_title_error.sql ----
+
+begin;
+-- An empty or overlong title is refused with a sentence instead of the name of a constraint. The
+-- SQLSTATE stays 23514, and the function runs only for a title that is refused.
+
+set local role devart_owner;
+
+-- Defined here because the constraint needs it before the idempotent files run.
+create or replace function devart_private.refuse_title()
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    raise exception 'title must have 1 to 500 characters'
+        using errcode = '23514', constraint = 'tasks_title_check', detail = '{"field": "title"}';
+end
+$$;
+
+-- "not valid" skips the scan: every stored title has passed the same rule.
+alter domain devart.task_title drop constraint tasks_title_check;
+alter domain devart.task_title add constraint tasks_title_check check (
+    case when char_length(value) not between 1 and 500 then devart_private.refuse_title()
+         else true end
+) not valid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0551_title_error.sql', '4de50e65ac609e13efebcee7f654dea519c0b313594d7835f9c96f7c0b9910e0');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -10923,6 +10994,47 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/241_task_tokens.sql ----
+
+begin;
+-- Task tokens without an expiry of their own, for programs that cannot refresh one. The API
+-- exchanges such a token for the claims of a signed task token, which are then checked as usual.
+
+-- The secret of the token for this lease and agent key. It is derived, so nothing is stored.
+create or replace function devart_private.task_token_secret(p_sealed_lease uuid, p_key_id text)
+returns bytea language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(k.secret || sha256(
+        'task'::bytea || k.secret || uuid_send(p_sealed_lease) || convert_to(p_key_id, 'UTF8')))
+    from devart_private.lease_key k
+$$;
+
+-- The secret for an agent whose key the API has checked; no row if it does not hold this lease.
+create or replace function devart_private.issue_task_token(
+    p_agent_id uuid, p_key_id text, p_task_id uuid, p_lease_token uuid
+)
+returns setof bytea language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.task_token_secret(
+        devart_private.seal_lease_token(p_lease_token), p_key_id)
+    from devart_private.attempt_under(p_agent_id, p_task_id, p_lease_token)
+$$;
+
+-- The lease that a token belongs to; no row if the secret is wrong or the lease has ended.
+create or replace function devart_private.authenticate_task_token(
+    p_task_id uuid, p_key_id text, p_secret bytea
+)
+returns table (agent_id uuid, attempt int, lease_token uuid) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select t.agent_id, t.attempt, devart_private.unseal_lease_token(t.lease_token)
+    from devart.tasks t
+    where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.lease_expires_at > now()
+      and devart.constant_time_equals(
+          devart_private.task_token_secret(t.lease_token, p_key_id), p_secret)
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/242_task_counts.sql ----
 
 begin;
@@ -10978,6 +11090,49 @@ begin
             else devart_private.count_up_to(s.status, m.most) end as tasks
         offset 0 -- Lest it is counted for each of its uses.
     ) c;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/243_backlog.sql ----
+
+begin;
+-- The number that an autoscaler sizes a group of agents by.
+
+-- Waiting and running tasks that an agent with these capabilities can do. Running tasks count so
+-- that busy agents are not scaled away. Counting stops at 10,000 waiting tasks, which bounds the
+-- cost. Errors: 22023 capabilities is null.
+create or replace function devart.backlog(capabilities text[])
+returns bigint language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
+set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_paused uuid[] := array(select s.scope_id from devart.stops s where s.scope <> 'all');
+    v_lanes int[];
+    v_waiting bigint := 0;
+begin
+    if backlog.capabilities is null then
+        perform devart_private.refuse_argument('capabilities', 'must not be null');
+    end if;
+    if not exists (select from devart.stops s where s.scope = 'all') then
+        v_lanes := array(
+            select l.id from devart_private.lanes l
+            where l.required_capabilities <@ backlog.capabilities);
+        -- The order selects the claim index, so that tasks of other lanes are not read.
+        select count(*) into v_waiting
+        from (
+            select from unnest(v_lanes) l (id), lateral (
+                select from devart.tasks t
+                where t.status = 'TODO' and t.lane_id = l.id
+                  and not array[t.id, t.service_id, t.workflow_run_id] && v_paused
+                order by t.priority, t.ready_at limit 10000) t
+            limit 10000
+        ) w;
+    end if;
+    return v_waiting + (
+        select count(*) from devart.tasks t
+        where t.status = 'IN_PROGRESS' and t.required_capabilities <@ backlog.capabilities);
 end
 $$;
 reset role;
@@ -11528,6 +11683,83 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/260_task_logs.sql ----
+
+begin;
+-- Task logs: lines that the agent appends while it holds the lease.
+
+-- Appends lines to a task's log; levels defaults to info for each. A message is cut at 8,192
+-- characters. A task keeps 50,000 lines and 8 MiB over all its attempts: the first line beyond that
+-- is replaced by a mark, and later ones are dropped. The task's lock orders concurrent calls, so a
+-- reader that polls by seq misses no line.
+-- Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 an invalid
+-- argument.
+create or replace function devart.append_task_logs(
+    task_id uuid, lease_token uuid, messages text[], levels text[] default null
+)
+returns table (accepted int, truncated boolean) language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_max_lines constant int := 50000;
+    v_max_bytes constant int := 8 * 1048576;
+    v_max_characters constant int := 8192;
+    v_attempt int;
+    v_last devart.task_logs;
+    v_seq int;
+    v_bytes bigint;
+begin
+    perform devart_private.check_list('messages', messages);
+    perform devart_private.check_list('levels', levels);
+    if messages is null or cardinality(messages) > 1000 then
+        perform devart_private.refuse_argument('messages', 'must be a list of at most 1000 lines');
+    elsif cardinality(levels) <> cardinality(messages) then
+        perform devart_private.refuse_argument('levels', 'must have one element for each message');
+    elsif not levels <@ '{debug,info,warning,error}' then
+        perform devart_private.refuse_argument('levels', 'must be debug, info, warning or error');
+    end if;
+    v_attempt := devart_private.lock_lease(task_id, lease_token);
+    select l.* into v_last from devart.task_logs l
+    where l.task_id = task_id order by l.seq desc limit 1;
+    if v_last.truncated then
+        return query select 0, true;
+        return;
+    end if;
+    v_seq := coalesce(v_last.seq, 0);
+    v_bytes := coalesce(v_last.total_bytes, 0);
+
+    with shortened as (
+        select m.n, case when char_length(m.message) > v_max_characters
+            then left(m.message, v_max_characters) || ' [line truncated]'
+            else m.message end as message
+        from unnest(messages) with ordinality m (message, n)
+    ), summed as (
+        select s.n, s.message, v_bytes + sum(octet_length(s.message)) over (order by s.n) as bytes
+        from shortened s
+    ), inserted as (
+        insert into devart.task_logs as l (task_id, seq, attempt, level, message, total_bytes)
+        select task_id, v_seq + s.n, v_attempt, coalesce(levels[s.n], 'info'), s.message, s.bytes
+        from summed s where v_seq + s.n <= v_max_lines and s.bytes <= v_max_bytes
+        returning l.total_bytes
+    )
+    select count(*), coalesce(max(i.total_bytes), v_bytes) into accepted, v_bytes from inserted i;
+
+    truncated := accepted < cardinality(messages);
+    if truncated then
+        insert into devart.task_logs (task_id, seq, attempt, level, message, total_bytes, truncated)
+        values (
+            task_id, v_seq + accepted + 1, v_attempt, 'warning',
+            format('[log truncated: a task keeps at most %s lines and %s MiB]',
+                v_max_lines, v_max_bytes / 1048576),
+            v_bytes, true);
+    end if;
+    return next;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/270_stops.sql ----
 
 begin;
@@ -12027,6 +12259,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     delete from devart.task_steps s where s.task_id = old.id;
+    delete from devart.task_logs l where l.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
@@ -16557,6 +16790,35 @@ begin
                 v_knows_all or devart.get_my_role() = 'supervisor' and r.role <= 'supervisor'))
     end;
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/366_agent_budgets.sql ----
+
+begin;
+-- What an agent may know about the budgets that limit it.
+
+-- The budgets that apply to the calling agent's spending: with a task token, for that task;
+-- otherwise for all tasks that it is working on. No rows for other callers.
+create or replace function devart.my_budgets()
+returns table (
+    scope text, budget_usd numeric, spent_usd numeric, held_usd numeric, remaining_usd numeric,
+    hard_limit boolean, window_end timestamptz
+)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select b.scope::text, b.budget_usd, w.spent_usd, w.held_usd,
+           greatest(0, b.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
+           case when b.window_end > now() then nullif(b.window_end, 'infinity') end
+    from unnest(devart_private.budgets_of(devart.my_id(), devart.my_task_id())) mine (id)
+    join devart.budgets b on b.id = mine.id
+    -- A window that has ended counts as empty, even before the next one is opened.
+    cross join lateral (
+        select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
+               case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
+    where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
+    order by 5, b.id
 $$;
 reset role;
 commit;
@@ -34047,37 +34309,10 @@ begin
 end
 $$;
 
--- This and complete_step_as serve an API of 0.3.0 during an upgrade.
-create or replace function devart_private.begin_step_as(
-    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
-)
-returns table (status text, result jsonb, tries int, cost_usd numeric, approval_id uuid)
-language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    caller_claims := set_config('request.jwt.claims', caller_claims, true);
-    caller_role := set_config('role', caller_role, true);
-    return query select * from devart.begin_step(
-        task_id => task_id, lease_token => lease_token, key => key, effect => effect);
-end
-$$;
+-- Replaced by the two functions below.
+drop function if exists devart_private.begin_step_as, devart_private.complete_step_as;
 
-create or replace function devart_private.complete_step_as(
-    caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, result jsonb,
-    hold_id uuid, usage jsonb, amount_usd numeric
-)
-returns table (status text, lease_expires_at timestamptz, settlement jsonb) language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    caller_claims := set_config('request.jwt.claims', caller_claims, true);
-    caller_role := set_config('role', caller_role, true);
-    return query select * from devart.complete_step(
-        task_id => task_id, lease_token => lease_token, key => key, result => result,
-        hold_id => hold_id, usage => usage, amount_usd => amount_usd);
-end
-$$;
-
--- begin_step_as with the result in the key order in which it was saved.
+-- begin_step with the result in the key order in which it was saved.
 create or replace function devart_private.begin_step_json_as(
     caller_role text, caller_claims text, task_id uuid, lease_token uuid, key text, effect text
 )
@@ -35031,6 +35266,81 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/820_relationships.sql ----
+
+begin;
+-- Computed relationships, by which PostgREST embeds rows that no foreign key links, as in
+-- tasks?select=*,agents(name). Each is named after the table that it returns, and "rows 1" makes it
+-- an object instead of an array. They run with the caller's rights, so the policies apply.
+
+create or replace function devart.agents(task devart.tasks)
+returns setof devart.agents language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.agents r where r.id = task.agent_id
+$$;
+
+create or replace function devart.task_events(task devart.tasks)
+returns setof devart.task_events language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.task_events r where r.task_id = task.id
+$$;
+
+create or replace function devart.task_steps(task devart.tasks)
+returns setof devart.task_steps language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.task_steps r where r.task_id = task.id
+$$;
+
+create or replace function devart.charges(task devart.tasks)
+returns setof devart.charges language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.charges r where r.task_id = task.id
+$$;
+
+create or replace function devart.approvals(task devart.tasks)
+returns setof devart.approvals language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.approvals r where r.subject_id = task.id
+$$;
+
+create or replace function devart.workflow_runs(task devart.tasks)
+returns setof devart.workflow_runs language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.workflow_runs r where r.id = task.workflow_run_id
+$$;
+
+create or replace function devart.tasks(event devart.task_events)
+returns setof devart.tasks language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.tasks r where r.id = event.task_id
+$$;
+
+create or replace function devart.tasks(step devart.task_steps)
+returns setof devart.tasks language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.tasks r where r.id = step.task_id
+$$;
+
+create or replace function devart.tasks(charge devart.charges)
+returns setof devart.tasks language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.tasks r where r.id = charge.task_id
+$$;
+
+create or replace function devart.tasks(approval devart.approvals)
+returns setof devart.tasks language sql stable strict rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.tasks r where r.id = approval.subject_id
+$$;
+
+create or replace function devart.tasks(run devart.workflow_runs)
+returns setof devart.tasks language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart.tasks r where r.workflow_run_id = run.id
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/850_realtime.sql ----
 
 begin;
@@ -35339,6 +35649,12 @@ create policy task_waits_read on devart.task_waits for select to authenticated
 create policy events_read on devart.events for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
+-- task_logs: appended by append_task_logs only
+create policy task_logs_read on devart.task_logs for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy task_logs_read_own on devart.task_logs for select to devart_agent
+    using (devart.is_my_task(task_id));
+
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated
     using ((select devart.get_my_role()) is not null);
@@ -35581,6 +35897,9 @@ comment on function devart.pause is
     'descendants. For supervisors.';
 comment on function devart.resume is
     'Ends a pause and returns whether there was one.';
+comment on function devart.backlog is
+    'Returns how many tasks an agent with these capabilities could claim (at most 10,000), plus '
+    'those of them that are running. For autoscalers, which log in as devart_scaler.';
 reset role;
 commit;
 
@@ -35654,6 +35973,9 @@ comment on function devart.complete_step_json is
 comment on function devart.fail_step is
     'Records a step''s error. The step can run again; one with the effect once needs approval '
     'first.';
+comment on function devart.append_task_logs is
+    'Appends up to 1,000 lines to a task''s log. A task keeps 50,000 lines and 8 MiB; at that '
+    'limit a last line marks the cut, and later lines are dropped.';
 comment on function devart.confirm_step is
     'Confirms that an interrupted once step did happen, so that its task continues with this '
     'result. For supervisors.';
@@ -35729,6 +36051,8 @@ comment on function devart.end_service_price is
     'started is withdrawn. For admins.';
 comment on function devart.round_up_usd is
     'Rounds an amount up to a millionth of a dollar.';
+comment on function devart.my_budgets is
+    'Returns the budgets that apply to the calling agent, with what remains of each.';
 reset role;
 commit;
 
@@ -36038,6 +36362,36 @@ comment on function devart.constant_time_equals is
 reset role;
 commit;
 
+-- ---- sql/idempotent/931_comments_relationships.sql ----
+
+begin;
+-- Descriptions: Relationships for PostgREST.
+
+comment on function devart.agents(devart.tasks) is
+    'Returns the agent that has the task, or had it last. PostgREST embeds by it.';
+comment on function devart.task_events(devart.tasks) is
+    'Returns the task''s events. PostgREST embeds by it.';
+comment on function devart.task_steps(devart.tasks) is
+    'Returns the task''s steps. PostgREST embeds by it.';
+comment on function devart.charges(devart.tasks) is
+    'Returns the task''s charges. PostgREST embeds by it.';
+comment on function devart.approvals(devart.tasks) is
+    'Returns the task''s approvals. PostgREST embeds by it.';
+comment on function devart.workflow_runs(devart.tasks) is
+    'Returns the task''s run. PostgREST embeds by it.';
+comment on function devart.tasks(devart.task_events) is
+    'Returns the event''s task. PostgREST embeds by it.';
+comment on function devart.tasks(devart.task_steps) is
+    'Returns the step''s task. PostgREST embeds by it.';
+comment on function devart.tasks(devart.charges) is
+    'Returns the charge''s task. PostgREST embeds by it.';
+comment on function devart.tasks(devart.approvals) is
+    'Returns the approval''s task. PostgREST embeds by it.';
+comment on function devart.tasks(devart.workflow_runs) is
+    'Returns the run''s tasks. PostgREST embeds by it.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/935_comments_tables.sql ----
 
 begin;
@@ -36123,6 +36477,8 @@ comment on table devart.task_events is
     'The append-only history of task status changes, partitioned by month.';
 comment on table devart.task_flags is
     'Tasks flagged for unusual cost, with the statistics behind the flag.';
+comment on table devart.task_logs is
+    'The log lines of tasks, in the order of seq. They are deleted with their task.';
 comment on table devart.task_steps is
     'Saved steps and the outcomes of waits.';
 comment on table devart.task_templates is
@@ -36251,6 +36607,10 @@ comment on column devart.task_templates.position is
     'Its place in dependency order.';
 comment on column devart.task_waits.agent_id is
     'The agent whose max_tasks_waiting_per_agent this wait counts toward.';
+comment on column devart.task_logs.total_bytes is
+    'The size of the task''s messages up to and including this one.';
+comment on column devart.task_logs.truncated is
+    'Whether this is the last line of a full log, which marks the cut.';
 comment on column devart.tasks.item_index is
     'For a for_each task, its index in the list, from 0.';
 comment on column devart.tasks.lease_token is
@@ -36353,8 +36713,8 @@ grant execute on function
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
 
--- Whoever writes JSON: its domains ask this function with the writer's rights.
-grant execute on function devart_private.check_json(jsonb, text, int)
+-- Domains call these functions with the writer's rights.
+grant execute on function devart_private.check_json(jsonb, text, int), devart_private.refuse_title()
     to authenticated, devart_agent;
 
 -- People
@@ -36553,7 +36913,7 @@ grant execute on function
     devart_private.outbox_depth(text),
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
-    devart_private.release_task_as, devart_private.begin_step_as, devart_private.complete_step_as,
+    devart_private.release_task_as,
     devart_private.begin_step_json_as, devart_private.complete_step_json_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
@@ -36647,12 +37007,19 @@ grant execute on function
     devart_private.readiness(text[])
     to devart_realtime;
 
+-- Task logs, and task tokens that last as long as their lease
+grant select on devart.task_logs to authenticated, devart_agent;
+grant execute on function devart.append_task_logs to devart_agent;
+grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
+    to authenticator;
+
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_calls to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
+grant execute on function devart.my_budgets to devart_agent;
 
 -- The gateway begins and finishes calls for callers whose key it presents, and reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;
@@ -36664,6 +37031,24 @@ grant execute on function
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_gateway;
+
+-- Relationships that PostgREST embeds by
+grant execute on function
+    devart.agents(devart.tasks), devart.task_events(devart.tasks), devart.task_steps(devart.tasks),
+    devart.charges(devart.tasks), devart.tasks(devart.task_events), devart.tasks(devart.task_steps),
+    devart.tasks(devart.charges)
+    to authenticated, devart_agent;
+grant execute on function
+    devart.approvals(devart.tasks), devart.workflow_runs(devart.tasks),
+    devart.tasks(devart.approvals), devart.tasks(devart.workflow_runs)
+    to authenticated;
+
+-- An autoscaler reads one number
+revoke all on all tables in schema devart, devart_private from devart_scaler;
+revoke all on all functions in schema devart, devart_private from devart_scaler;
+revoke all on schema devart, devart_private from devart_scaler;
+grant usage on schema devart to devart_scaler;
+grant execute on function devart.backlog(text[]) to devart_scaler;
 
 -- Grafana: the columns that dashboards/grafana shows, and those that the views it reads are made
 -- of. Nothing that people or agents wrote (titles, payloads, results, errors, details), no keys, no
@@ -36714,10 +37099,11 @@ begin
     for v_login in
         select r.rolname as name,
             case when r.rolname = 'authenticator' then v_all * 6 / 10
-                 when r.rolname = 'devart_grafana' then greatest(v_all / 10, 5)
+                 when r.rolname in ('devart_grafana', 'devart_scaler') then greatest(v_all / 10, 5)
                  else greatest(v_all / 4, 20) end as most
         from pg_roles r
-        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway')
+        where (r.rolname in ('authenticator', 'devart_grafana', 'devart_realtime', 'devart_gateway',
+                             'devart_scaler')
                or r.rolname ^@ 'devart_bridge_')
           and r.rolconnlimit = -1
     loop
