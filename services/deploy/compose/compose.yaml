@@ -190,6 +190,9 @@ services:
     hostname: rabbitmq
     restart: unless-stopped
     ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${RABBITMQ_PORT:-5672}:5672"]
+    environment:
+      # Unused, but a new value recreates the container, which a changed config does not.
+      API_BROKER_SECRET: ${API_BROKER_SECRET}
     configs:
       - {source: rabbitmq, target: /etc/rabbitmq/conf.d/50-devart.conf}
       - {source: rabbitmq-plugins, target: /etc/rabbitmq/enabled_plugins}
@@ -209,6 +212,7 @@ services:
       PGRST_DB_ANON_ROLE: anon
       PGRST_DB_MAX_ROWS: "1000"
       PGRST_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+      PGOPTIONS: --statement_timeout=15s
 
   prometheus:
     image: docker.io/prom/prometheus:v3.5.0

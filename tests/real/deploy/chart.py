@@ -87,8 +87,10 @@ def check_cloudnativepg():
     _, env = container(deployments["api"])
     assert env["GATEWAY_URL"] == "https://b.example.org"
     assert env["OUTBOX_POLL_MS"] == "2000000"
+    assert "statement_timeout" in container(deployments["postgrest"])[1]["PGOPTIONS"]
     database = objects("clusters.postgresql.cnpg.io", "devart")["db"]["spec"]
     assert database["postgresql"]["synchronous"]["dataDurability"] == "required"
+    assert database["bootstrap"]["initdb"]["localeCType"] == "C.UTF-8"
     [trigger] = objects("scaledobjects", "devart")["reviewer"]["spec"]["triggers"]
     assert trigger["metadata"]["host"] == "devart-db-rw.devart.svc"
 

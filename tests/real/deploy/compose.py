@@ -30,5 +30,7 @@ with Scratch() as scratch:
     for secret in secrets:
         if secret.startswith("DEVART_PASSWORD_"):
             assert {"init"} < holders(secret), secret
+    assert holders("API_BROKER_SECRET") == {"api", "rabbitmq"}
+    assert "statement_timeout" in services["postgrest"]["environment"]["PGOPTIONS"]
     published = [port for service in services.values() for port in service.get("ports", [])]
     assert {port["host_ip"] for port in published} == {"127.0.0.1"}

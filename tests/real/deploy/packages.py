@@ -43,7 +43,7 @@ with Scratch() as scratch:
     )
     scratch.wait("postgres", lambda: succeeds(*postgres, "pg_isready", f"--port={port}"))
     run(*postgres, "psql", f"-p{port}", "-c", "alter role postgres password 'owner-password'")
-    run(*postgres, "createdb", f"-p{port}", "-EUTF8", "-Ttemplate0", "devart")
+    run(*postgres, "createdb", f"-p{port}", "-EUTF8", "-lC.UTF-8", "-Ttemplate0", "devart")
     run(*root, "devart", "init", f"--gateway-url=http://127.0.0.1:{gateway}")
 
     # Each unit names a program and an environment file that exist.

@@ -6,7 +6,8 @@ imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 # The migration Job installs extensions and creates roles.
 enableSuperuserAccess: true
 bootstrap:
-  initdb: {database: devart, owner: app}
+  # With the operator's default locale, C, search mishandles text outside ASCII.
+  initdb: {database: devart, owner: app, localeCType: C.UTF-8, localeCollate: C.UTF-8}
 postgresql:
   # Promoting an asynchronous standby can lose acknowledged tasks and charges.
   synchronous: {method: any, number: 1, dataDurability: required}
