@@ -30,6 +30,8 @@ x-bridge: &bridge
 
 x-owner-url: &owner-url postgresql://postgres:${POSTGRES_PASSWORD:?run ./generate-secrets first}@postgres:5432/devart
 
+x-public-url: &public-url ${API_PUBLIC_URL:-http://127.0.0.1:${API_PORT:-8080}}
+
 services:
   # Compiles devart once for both images. It never runs.
   packages:
@@ -90,10 +92,13 @@ services:
     image: localhost/devart-services
     pull_policy: never
     entrypoint: [devart]
+    # Invitations use the API's mail settings.
+    env_file: [{path: api.env, required: false}]
     environment:
       DATABASE_URL: *owner-url
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET:?run ./generate-secrets first}
       API_URL: http://api:8080
+      API_PUBLIC_URL: *public-url
       GATEWAY_URL: http://gateway:8100
 
   api:
@@ -107,7 +112,7 @@ services:
       GITHUB_WEBHOOK_SECRET: ${GITHUB_WEBHOOK_SECRET:?run ./generate-secrets first}
       API_BROKER_SECRET: ${API_BROKER_SECRET:?run ./generate-secrets first}
       API_SANDBOX_SECRET: ${API_SANDBOX_SECRET:?run ./generate-secrets first}
-      API_PUBLIC_URL: ${API_PUBLIC_URL:-http://127.0.0.1:${API_PORT:-8080}}
+      API_PUBLIC_URL: *public-url
       GATEWAY_URL: ${GATEWAY_URL:-http://127.0.0.1:${GATEWAY_PORT:-8100}}
       REALTIME_URL: http://realtime:8095
       API_POSTGREST_URL: http://postgrest:3000

@@ -50,6 +50,7 @@ with Scratch() as scratch:
     units = "/usr/lib/systemd/system/devart-*.service"
     run(*root, "sh", "-c", f"sed -n 's/^EnvironmentFile=//p' {units} | xargs ls")
     run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | xargs which")
+    run(*root, "grep", "-rx", "Delegate=yes", "/usr/lib/systemd/system/devart-sandbox.service.d")
 
     scratch.start("provider", *root, "devart", "stand-in", "mock-provider", f"--port={provider}")
     for name, bind in {"api": api, "gateway": gateway}.items():
