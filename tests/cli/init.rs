@@ -54,6 +54,15 @@ async fn init_takes_an_empty_database_to_a_working_one_and_can_be_repeated() -> 
     run(&mut devart(&folder, &plain, &["init"])?)?.refused("plain is not a superuser");
     run(devart(&folder, &url, &["init"])?.env("SUPABASE_JWT_SECRET", "short"))?
         .refused("SUPABASE_JWT_SECRET");
+    run(&mut devart(&folder, &cluster.url("missing"), &["init"])?)?.refused("createdb");
+    let unencoded = "postgres://me:a/b@127.0.0.1/devart";
+    run(&mut devart(&folder, unencoded, &["init"])?)?.refused("percent-encode");
+    cluster.psql(
+        "devart",
+        "create database ascii template template0 locale 'C'",
+    )?;
+    let ascii = cluster.url_as("plain", "plain", "ascii");
+    run(&mut devart(&folder, &ascii, &["init"])?)?.refused("locale is C");
     assert!(!Path::new(&api_file).exists());
     let doctor = run(&mut devart(&folder, &url, &["doctor"])?)?.refused("failed");
     assert!(doctor.stdout.contains("devart init"), "{doctor:?}");
@@ -68,7 +77,21 @@ async fn init_takes_an_empty_database_to_a_working_one_and_can_be_repeated() -> 
     let mode = std::fs::metadata(&api_file)?.permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
 
-    let edited = std::fs::read_to_string(&api_file)?.replace("127.0.0.1:8080", "127.0.0.1:9")
+    assert!(!first.stderr.contains("locale"), "{first:?}");
+    assert!(stored(&folder, "postgrest", "PGOPTIONS")?.contains("statement_timeout"));
+
+    // A second machine without the files must not replace the passwords.
+    let mut elsewhere = devart(&folder, &url, &["init"])?;
+    run(elsewhere.env("DEVART_ENV_DIR", folder.path("none")))?.refused("already have passwords");
+    assert!(!Path::new(&folder.path("none")).exists());
+
+    let postgrest = std::fs::read_to_string(folder.path("etc/postgrest.env"))?;
+    let secret = stored(&folder, "postgrest", "PGRST_JWT_SECRET")?;
+    let postgrest = postgrest.replace(secret.as_str(), "'{\"keys\":[]}'");
+    folder.write("etc/postgrest.env", postgrest)?;
+    let edited = std::fs::read_to_string(&api_file)?
+        .replace("127.0.0.1:8080", "127.0.0.1:9")
+        .replace("/devart\n", "/devart?application_name=mine\n")
         + "# Mine.\nMAIL_FROM='devart <devart@example.org>'\n";
     std::fs::write(&api_file, &edited)?;
     let accounts = "select email, encrypted_password from auth.users";
@@ -78,6 +101,13 @@ async fn init_takes_an_empty_database_to_a_working_one_and_can_be_repeated() -> 
     assert!(!second.stdout.contains("wrote"), "{second:?}");
     assert_eq!(std::fs::read_to_string(&api_file)?, edited);
     assert_eq!(cluster.psql("devart", accounts)?, admin);
+
+    // A new password goes into the edited URL.
+    run(devart(&folder, &url, &["init"])?.env("DEVART_PASSWORD_AUTHENTICATOR", "new/password"))?
+        .ok();
+    let rotated = stored(&folder, "api", "API_DATABASE_URL")?;
+    assert!(rotated.contains(":new%2Fpassword@"), "{rotated}");
+    assert!(rotated.ends_with("?application_name=mine"), "{rotated}");
 
     // Without files, only the logins that the environment names get a new password.
     let mut without_files = devart(&folder, &url, &["init", "--no-env-files"])?;
@@ -98,6 +128,7 @@ async fn init_takes_an_empty_database_to_a_working_one_and_can_be_repeated() -> 
         let mut command = devart(&folder, &url, &[command])?;
         let said = run(command.env("DEVART_ENV_DIR", folder.path("none")))?.ok();
         assert!(said.stdout.contains("current"), "{said:?}");
+        assert!(said.stderr.contains("not checked"), "{said:?}");
     }
     Ok(())
 }

@@ -103,6 +103,11 @@ async fn migrate_in_turn(connection: &mut PgConnection, incremental: &[SqlFile])
     }
     let files = files("idempotent")?;
     let idempotent = idempotent::apply(connection, &files, !applied.is_empty()).await?;
+    // PostgREST caches the schema. Without a listener this does nothing.
+    sqlx::raw_sql("notify pgrst, 'reload schema'")
+        .execute(&mut *connection)
+        .await
+        .context("notifying PostgREST")?;
     Ok(Report {
         extension,
         applied,

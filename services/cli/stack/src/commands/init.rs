@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use devart_common::{env_dir, random};
+use devart_core::libpq_url::LibpqUrlError;
 use devart_operator::commands::migrate;
 use devart_operator::people::{self, Role};
 use devart_operator::target::Target;
@@ -42,7 +43,7 @@ pub struct Init {
 /// database gets them, so that an interrupted run loses none.
 pub async fn run(options: Init) -> Result<()> {
     let target = Target::given_or_found(Some(options.database_url.clone()))?;
-    let mut connection = target.connect().await?;
+    let mut connection = connect(&target).await?;
     check(&mut connection).await?;
     let (database, is_supabase): (String, bool) = sqlx::query_as(
         "select current_database()::text, to_regrole('supabase_auth_admin') is not null",
@@ -55,7 +56,12 @@ pub async fn run(options: Init) -> Result<()> {
     let address = given(&options.service_database_host);
     let server = Server::of(&target.url, address, database)?;
     let files = (!options.no_env_files).then(|| Files(options.env_dir.clone()));
-    let mut passwords = logins::passwords(&server, files.as_ref())?;
+    let with_password: Vec<String> =
+        sqlx::query_scalar("select rolname::text from pg_authid where rolpassword is not null")
+            .fetch_all(&mut connection)
+            .await
+            .context("listing the logins")?;
+    let mut passwords = logins::passwords(&server, files.as_ref(), &with_password)?;
     let admin = Admin::settle(&options, files.as_ref())?;
     if let Some(files) = &files {
         let environment = Environment {
@@ -65,6 +71,12 @@ pub async fn run(options: Init) -> Result<()> {
             secrets: &Secrets::settle(files)?,
         };
         write(files, &environment)?;
+        let url = server.url(API_ROLE, &passwords[API_ROLE]);
+        if files.read("api")?.get("API_DATABASE_URL") != Some(&url) {
+            say!(
+                "Kept the database addresses in the files; --service-database-host replaces them."
+            );
+        }
     }
     migrate::run(Some(target.url.clone())).await?;
     if is_supabase {
@@ -76,6 +88,29 @@ pub async fn run(options: Init) -> Result<()> {
     connection.close().await.context("closing the connection")?;
     say!("The database is ready. Start the services, or restart those whose environment changed.");
     Ok(())
+}
+
+/// Connects, and names the fix for the usual first mistakes.
+async fn connect(target: &Target) -> Result<PgConnection> {
+    const INVALID_CATALOG_NAME: &str = "3D000";
+    let error = match target.connect().await {
+        Ok(connection) => return Ok(connection),
+        Err(error) => error,
+    };
+    if matches!(
+        error.downcast_ref::<LibpqUrlError>(),
+        Some(LibpqUrlError::Port | LibpqUrlError::Encoding(_))
+    ) {
+        bail!("{error:#}; percent-encode special characters in the password, such as / as %2F");
+    }
+    if let Some(sqlx::Error::Database(refusal)) = error.downcast_ref::<sqlx::Error>() {
+        let message = refusal.message();
+        if refusal.code().as_deref() == Some(INVALID_CATALOG_NAME) {
+            bail!("{error}: {message}; {}", requirements::CREATE_DATABASE);
+        }
+        bail!("{error}: {message}");
+    }
+    Err(error)
 }
 
 async fn check(connection: &mut PgConnection) -> Result<()> {

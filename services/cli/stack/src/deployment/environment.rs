@@ -135,9 +135,11 @@ impl Environment<'_> {
         ];
         let postgrest = vec![
             self.login("PGRST_DB_URI", API_ROLE),
-            Line::set("PGRST_JWT_SECRET", &self.secrets.jwt),
+            Line::unless_keys("PGRST_JWT_SECRET", &self.secrets.jwt),
             Line::or_default("PGRST_DB_SCHEMAS", None, "devart"),
             Line::or_default("PGRST_DB_ANON_ROLE", None, "anon"),
+            Line::or_default("PGRST_DB_MAX_ROWS", None, "1000"),
+            Line::or_default("PGOPTIONS", None, "--statement_timeout=15s"),
         ];
         let mut services = vec![
             ("api", self.api()),
@@ -155,7 +157,7 @@ impl Environment<'_> {
     }
 
     fn login(&self, name: &str, role: &str) -> Line {
-        Line::set(name, &self.server.url(role, &self.passwords[role]))
+        self.server.login(name, role, &self.passwords[role])
     }
 
     fn api(&self) -> Vec<Line> {
@@ -172,10 +174,11 @@ impl Environment<'_> {
     }
 
     fn grafana(&self) -> Vec<Line> {
-        let sslmode = self.server.grafana_sslmode();
+        let server = self.server;
+        let sslmode = server.grafana_sslmode();
         vec![
-            Line::set("GRAFANA_POSTGRES_ADDRESS", &self.server.address),
-            Line::set("GRAFANA_POSTGRES_DATABASE", &self.server.database),
+            server.part("GRAFANA_POSTGRES_ADDRESS", &server.address),
+            server.part("GRAFANA_POSTGRES_DATABASE", &server.database),
             Line::set("GRAFANA_POSTGRES_USER", GRAFANA_ROLE),
             Line::set(GRAFANA_PASSWORD, &self.passwords[GRAFANA_ROLE]),
             Line::or_default("GRAFANA_POSTGRES_SSLMODE", None, sslmode),

@@ -15,8 +15,17 @@ const HEADER: &str = "# Written by `devart init`, which keeps the lines that you
 pub struct Line {
     name: String,
     value: String,
-    /// A default gives way to a value that the file already has.
-    is_default: bool,
+    earlier: Earlier,
+}
+
+/// What happens to a value that the file already has.
+enum Earlier {
+    Replaced,
+    Kept,
+    /// A URL stays, with this percent-encoded password.
+    KeptWithPassword(String),
+    /// Public keys stay, given as JSON or as `@FILE`.
+    KeptIfKeys,
 }
 
 impl Line {
@@ -25,16 +34,50 @@ impl Line {
         Self {
             name: name.to_owned(),
             value: value.to_owned(),
-            is_default: false,
+            earlier: Earlier::Replaced,
         }
     }
 
     /// A line that is written only if the file lacks the variable.
     pub fn or_default(name: &str, chosen: Option<&str>, default: &str) -> Self {
-        Self {
-            is_default: chosen.is_none(),
-            ..Self::set(name, chosen.unwrap_or(default))
+        match chosen {
+            Some(value) => Self::set(name, value),
+            None => Self {
+                earlier: Earlier::Kept,
+                ..Self::set(name, default)
+            },
         }
+    }
+
+    /// A database URL. In one that the file already has, only the password is replaced.
+    pub fn login(name: &str, url: &str, encoded_password: String) -> Self {
+        Self {
+            earlier: Earlier::KeptWithPassword(encoded_password),
+            ..Self::set(name, url)
+        }
+    }
+
+    /// A secret that verifies tokens, unless the file has public keys in its place.
+    pub fn unless_keys(name: &str, secret: &str) -> Self {
+        Self {
+            earlier: Earlier::KeptIfKeys,
+            ..Self::set(name, secret)
+        }
+    }
+
+    /// The text that takes the place of an earlier assignment.
+    fn replacing(&self, old: &str) -> String {
+        let kept = match &self.earlier {
+            Earlier::Replaced => None,
+            Earlier::Kept => Some(old.to_owned()),
+            Earlier::KeptWithPassword(password) => with_password(old, password),
+            Earlier::KeptIfKeys => {
+                let value = old.split_once('=').map_or("", |(_, value)| value);
+                let value = value.trim_start_matches([' ', '"', '\'']);
+                value.starts_with(['{', '@']).then(|| old.to_owned())
+            }
+        };
+        kept.unwrap_or_else(|| self.render())
     }
 
     fn is_assigned_by(&self, text: &str) -> bool {
@@ -51,6 +94,16 @@ impl Line {
             false => format!("{}={}", self.name, env_file::quote(&self.value)),
         }
     }
+}
+
+/// Replaces the password in the assignment of a URL, if it has the form `://USER:PASSWORD@`.
+fn with_password(assignment: &str, password: &str) -> Option<String> {
+    let (start, rest) = assignment.split_once("://")?;
+    let authority = rest.split(['/', '?', ' ']).next()?;
+    let (login, _) = authority.rsplit_once('@')?;
+    let (user, _) = login.split_once(':')?;
+    let server = rest.strip_prefix(login)?;
+    Some(format!("{start}://{user}:{password}{server}"))
 }
 
 /// The folder.
@@ -101,9 +154,9 @@ fn merge(earlier: &str, lines: &[Line]) -> Result<String> {
         );
         if !text.iter().any(|it| line.is_assigned_by(it)) {
             text.push(line.render());
-        } else if !line.is_default {
+        } else {
             for old in text.iter_mut().filter(|it| line.is_assigned_by(it)) {
-                *old = line.render();
+                *old = line.replacing(old.as_str());
             }
         }
     }

@@ -51,8 +51,10 @@ pub async fn all(target: &Target) -> Result<Vec<PartHealth>> {
 async fn on_this_machine(files: &Files, service: &str, bind: &str) -> Result<Option<String>> {
     let values = files.read(service).unwrap_or_default();
     let Some(address) = values.get(bind) else {
-        let unknown = "not checked: set API_URL to its address";
-        return Ok((service == "api").then(|| unknown.to_owned()));
+        if service == "api" {
+            warn!("The API was not checked: set API_URL to its address.");
+        }
+        return Ok(None);
     };
     let what = || format!("{bind} in {}", files.path(service).display());
     let mut address: SocketAddr = address.parse().with_context(what)?;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use devart_common::{database, random};
 use devart_core::libpq_url;
 use devart_kit::strong_secret::require_password;
 
-use super::files::Files;
+use super::files::{Files, Line};
 use super::variable;
 use crate::bridges::BRIDGES;
 use crate::secrets::{API_ROLE, GRAFANA_ROLE};
@@ -30,6 +30,8 @@ pub struct Server {
     pub database: String,
     /// The TLS parameters of the owner's URL, as they were written.
     tls: Vec<String>,
+    /// Whether the operator gave the address. Only then does it replace those in the files.
+    is_chosen: bool,
 }
 
 impl Server {
@@ -48,6 +50,7 @@ impl Server {
         let server = Self {
             address: address.map_or(own, str::to_owned),
             database,
+            is_chosen: address.is_some(),
             tls: query.split('&').filter(is_tls).map(str::to_owned).collect(),
         };
         libpq_url::login(&server.url(API_ROLE, ""))
@@ -63,6 +66,20 @@ impl Server {
             true => url,
             false => format!("{url}?{}", self.tls.join("&")),
         }
+    }
+
+    /// The line with the URL of a login.
+    pub fn login(&self, name: &str, role: &str, password: &str) -> Line {
+        let url = self.url(role, password);
+        match self.is_chosen {
+            true => Line::set(name, &url),
+            false => Line::login(name, &url, encode(password)),
+        }
+    }
+
+    /// The line with one part of the address, for a service that takes no URL.
+    pub fn part(&self, name: &str, value: &str) -> Line {
+        Line::or_default(name, self.is_chosen.then_some(value), value)
     }
 
     /// The `sslmode` for Grafana, which has no mode that falls back.
@@ -91,8 +108,13 @@ pub fn password_variable(role: &str) -> String {
 }
 
 /// The password of each login: from the environment, else from the files, else generated. Without
-/// files a generated password would be lost, so such a login is left out.
-pub fn passwords(server: &Server, files: Option<&Files>) -> Result<BTreeMap<String, String>> {
+/// files a generated password would be lost, so such a login is left out. None is generated for a
+/// role in `with_password`, because that would lock out the services that use it.
+pub fn passwords(
+    server: &Server,
+    files: Option<&Files>,
+    with_password: &[String],
+) -> Result<BTreeMap<String, String>> {
     let mut logins = vec![
         (API_ROLE.to_owned(), "api", "API_DATABASE_URL"),
         (gateway::ROLE.to_owned(), "gateway", gateway::DATABASE_URL),
@@ -106,18 +128,31 @@ pub fn passwords(server: &Server, files: Option<&Files>) -> Result<BTreeMap<Stri
     ];
     logins.extend(BRIDGES.iter().map(|it| (it.role(), it.name, BRIDGE_URL)));
     let mut passwords = BTreeMap::new();
+    let mut unknown: Vec<String> = Vec::new();
     for (role, service, name) in logins {
         let chosen = password_variable(&role);
         let password = match (variable(&chosen), files) {
             (Some(password), _) => password,
-            (None, Some(files)) => {
-                stored(files, service, name)?.unwrap_or_else(|| random::word(32))
-            }
+            (None, Some(files)) => match stored(files, service, name)? {
+                Some(password) => password,
+                None if with_password.contains(&role) => {
+                    unknown.push(chosen);
+                    continue;
+                }
+                None => random::word(32),
+            },
             (None, None) => continue,
         };
         require_password(&chosen, &server.url(&role, &password))?;
         passwords.insert(role, password);
     }
+    ensure!(
+        unknown.is_empty(),
+        "some logins already have passwords that are not in the environment files, and new ones \
+         would lock out running services. Copy the files from the machine where `devart init` \
+         first ran, use --no-env-files, or set {}",
+        unknown.join(", ")
+    );
     Ok(passwords)
 }
 

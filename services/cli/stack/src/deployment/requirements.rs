@@ -6,6 +6,10 @@ use sqlx::{PgConnection, Row};
 /// The version of pg_devart that these programs need.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+/// How to create a database that meets the requirements.
+pub const CREATE_DATABASE: &str =
+    "create it with `createdb --encoding UTF8 --locale C.UTF-8 --template template0 NAME`";
+
 /// `pg_settings` leaves out what the user may not read, so `is_preloaded` can be null.
 const FACTS: &str = "
     select current_setting('server_version_num')::int / 10000 as major,
@@ -30,7 +34,7 @@ pub struct Problem {
 
 /// Lists every unmet requirement, so that one round of fixes is enough.
 pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
-    let facts = sqlx::query(FACTS).fetch_one(connection).await;
+    let facts = sqlx::query(FACTS).fetch_one(&mut *connection).await;
     let facts = facts.context("checking the database server")?;
     let major: i32 = facts.try_get("major")?;
     let encoding: String = facts.try_get("encoding")?;
@@ -53,8 +57,10 @@ pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
     }
     if encoding != "UTF8" {
         let what = format!("the database's encoding is {encoding}");
-        let fix = "create it with `createdb --encoding UTF8 --template template0`";
-        add(true, &what, fix);
+        add(true, &what, CREATE_DATABASE);
+    } else if !folds_case(connection).await? {
+        let what = "the database's locale is C, so search misses words outside ASCII";
+        add(false, what, CREATE_DATABASE);
     }
     for (name, package) in [
         ("pg_devart", "devart's extension package"),
@@ -85,4 +91,12 @@ pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
         add(false, what, "set wal_level = logical, and restart Postgres");
     }
     Ok(problems)
+}
+
+/// Whether a UTF-8 database knows the case of letters outside ASCII.
+async fn folds_case(connection: &mut PgConnection) -> Result<bool> {
+    sqlx::query_scalar("select lower(chr(201)) = chr(233)")
+        .fetch_one(connection)
+        .await
+        .context("checking the database's locale")
 }
