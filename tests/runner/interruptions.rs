@@ -117,3 +117,20 @@ print("finished")
     assert_eq!(world.provider.served().calls, 2);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_command_that_fails_during_a_pause_uses_no_retry() -> Result<()> {
+    let world = World::start().await?;
+    let flag = world.folder.path("paused");
+    let script = format!("echo $$; until [ -e {flag} ]; do sleep 0.05; done; exit 1");
+    let _runner = world.run(&[], &script)?;
+    let id = world
+        .create(json!({"title": "t", "max_retries": 0}))
+        .await?;
+    grandchild(&world, id).await;
+    let pause = sqlx::query("select devart.pause('task', $1)").bind(id);
+    pause.execute(&world.db.owner).await?;
+    world.folder.write("paused", "")?;
+    assert_eq!(world.reaches(id, "TODO").await.retry_count, 0);
+    Ok(())
+}

@@ -92,11 +92,11 @@ async fn a_failing_or_noisy_command_harms_only_its_task() -> Result<()> {
 #[tokio::test]
 async fn untrusted_tasks_are_left_to_others_unless_they_are_allowed() -> Result<()> {
     let world = World::start().await?;
-    let id = world
-        .create(json!({"title": "t", "required_capabilities": ["coding"]}))
+    let untrusted = "insert into devart.tasks (title, required_capabilities, trust)
+                     values ('t', '{coding}', 'external') returning id";
+    let id = sqlx::query_scalar(untrusted)
+        .fetch_one(&world.db.owner)
         .await?;
-    let distrust = "update devart.tasks set trust = 'external'";
-    sqlx::query(distrust).execute(&world.db.owner).await?;
     let mut runner = world.run(&[], "echo first")?;
     world.prints("left to other agents").await;
     terminate(&runner)?;

@@ -49,6 +49,7 @@ impl std::error::Error for Failure {}
 pub struct Api {
     client: Client,
     pub url: String,
+    key_header: &'static str,
     key: String,
 }
 
@@ -58,7 +59,17 @@ impl Api {
         Ok(Self {
             client,
             url: url.trim_end_matches('/').to_owned(),
+            key_header: "X-Agent-Key",
             key: key.trim().to_owned(),
+        })
+    }
+
+    /// The gateway, as the same agent.
+    pub fn gateway(&self, reported_url: &str) -> Result<Self> {
+        let gateway = Self::new(&gateway_root(reported_url), &self.key)?;
+        Ok(Self {
+            key_header: "X-Api-Key",
+            ..gateway
         })
     }
 
@@ -89,7 +100,7 @@ impl Api {
     ) -> Result<Value, Failure> {
         let url = &self.url;
         let mut request = self.client.request(method, format!("{url}{path}"));
-        request = request.header("X-Agent-Key", &self.key);
+        request = request.header(self.key_header, &self.key);
         if let Some(body) = body {
             request = request.json(body);
         }
@@ -100,7 +111,7 @@ impl Api {
             status: None,
             code: String::new(),
             detail: format!(
-                "cannot reach the API at {url}: {}",
+                "cannot reach {url}: {}",
                 anyhow::Error::new(error).root_cause()
             ),
         };
@@ -121,4 +132,14 @@ impl Api {
                 .map_or_else(foreign, str::to_owned),
         })
     }
+}
+
+/// The gateway's address without `/v1`. `DEVART_GATEWAY_URL` overrides what the API reports.
+pub fn gateway_root(reported_url: &str) -> String {
+    let given = std::env::var("DEVART_GATEWAY_URL").ok();
+    let url = given
+        .as_deref()
+        .filter(|it| !it.is_empty())
+        .unwrap_or(reported_url);
+    url.trim_end_matches('/').trim_end_matches("/v1").to_owned()
 }

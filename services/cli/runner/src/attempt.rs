@@ -14,10 +14,10 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use crate::api::{Api, Failure};
+use crate::api::{Api, Failure, gateway_root};
 use crate::directory::Directory;
 use crate::environment::Variables;
-use crate::leases::{Interruption, Lease};
+use crate::leases::{Interruption, Lease, Leases};
 use crate::options::Options;
 use crate::output::{self, Tail};
 use crate::process::Process;
@@ -43,6 +43,7 @@ pub struct Attempt<'a> {
     pub api: &'a Api,
     pub program: &'a Program,
     pub options: &'a Options,
+    pub leases: &'a Leases,
     pub lease: Lease,
     pub task: Value,
 }
@@ -59,12 +60,12 @@ impl Attempt<'_> {
         };
         match self.report(outcome).await {
             Ok(summary) => say!("task {id}: {summary}"),
-            Err(failure) if failure.is_lease_lost() => say!("task {id}: {}", self.lost().await),
+            Err(failure) if failure.is_lease_lost() => say!("task {id}: {}", self.lost()),
             Err(failure) => warn!("task {id}: its outcome could not be reported: {failure}"),
         }
     }
 
-    async fn execute(&self, interrupted: oneshot::Receiver<Interruption>) -> Result<Outcome> {
+    async fn execute(&self, mut interrupted: oneshot::Receiver<Interruption>) -> Result<Outcome> {
         let directory = Directory::create(self.lease.task_id, self.options.keep).await?;
         if self.options.keep {
             say!(
@@ -94,7 +95,7 @@ impl Attempt<'_> {
         let limit = self.options.timeout.unwrap_or(u32::MAX);
         let ended = tokio::select! {
             status = process.wait() => Ok(status?),
-            Ok(interruption) = interrupted => Err(Outcome::Interrupted(interruption)),
+            Ok(interruption) = &mut interrupted => Err(Outcome::Interrupted(interruption)),
             () = sleep(Duration::from_secs(limit.into())) => {
                 Err(Outcome::Failed(format!("the command did not finish within {limit} seconds")))
             }
@@ -104,6 +105,11 @@ impl Attempt<'_> {
         Ok(match ended {
             Ok(status) if status.success() => Outcome::Completed(result.text(&secrets)),
             Ok(status) => {
+                // During a stop the gateway refuses calls at once, before the next heartbeat.
+                let _asked = self.leases.beat(self.api).await;
+                if let Ok(interruption) = interrupted.try_recv() {
+                    return Ok(Outcome::Interrupted(interruption));
+                }
                 let error = format!("the command failed ({status})\n{}", errors.text(&secrets));
                 Outcome::Failed(error.trim_end().to_owned())
             }
@@ -161,15 +167,11 @@ impl Attempt<'_> {
         ];
         match self.change(Method::POST, "gateway", json!({})).await {
             Ok(access) => {
-                let url = std::env::var("DEVART_GATEWAY_URL")
-                    .ok()
-                    .filter(|it| !it.is_empty());
-                let url = url.unwrap_or_else(|| text(&access["base_url"]));
-                let root = url.trim_end_matches('/').trim_end_matches("/v1");
+                let root = gateway_root(&text(&access["base_url"]));
                 variables.extend([
                     ("OPENAI_BASE_URL", format!("{root}/v1")),
                     ("OPENAI_API_KEY", text(&access["api_key"])),
-                    ("ANTHROPIC_BASE_URL", root.to_owned()),
+                    ("ANTHROPIC_BASE_URL", root),
                     ("ANTHROPIC_AUTH_TOKEN", text(&access["api_key"])),
                 ]);
             }
@@ -205,22 +207,16 @@ impl Attempt<'_> {
                 self.change(Method::POST, "release", json!({})).await?;
                 return Ok(format!("requeued ({})", one_line(&reason)));
             }
-            Outcome::Interrupted(Interruption::LeaseLost) => return Ok(self.lost().await),
+            Outcome::Interrupted(Interruption::LeaseLost) => return Ok(self.lost()),
         };
         let body = json!({"error": error, "retryable": true});
         self.change(Method::POST, "report-failure", body).await?;
         Ok(format!("failed: {}", one_line(&error)))
     }
 
-    async fn lost(&self) -> String {
+    fn lost(&self) -> String {
         let id = self.lease.task_id;
-        let task = self
-            .api
-            .get(&format!("/api/tasks/{id}"))
-            .await
-            .unwrap_or_default();
-        let status = task["status"].as_str().unwrap_or("no longer this agent's");
-        format!("ended, because the task is now {status}; see `devart why {id}`")
+        format!("ended: it was cancelled, timed out or waits for approval; see `devart why {id}`")
     }
 
     async fn change(

@@ -57,7 +57,7 @@ async fn check(api: &Api, capabilities: &[String]) -> Result<()> {
     let mut agents = page["items"].as_array().into_iter().flatten();
     let agent = agents
         .find(|it| it["id"] == id)
-        .context("the key is not an agent's")?;
+        .with_context(|| format!("the agent is deactivated; run `devart agent activate {id}`"))?;
     let name = agent["name"].as_str().unwrap_or(id);
     let registered = agent["capabilities"].as_array();
     for capability in capabilities {

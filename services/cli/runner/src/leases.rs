@@ -75,7 +75,8 @@ impl Leases {
         }
     }
 
-    async fn beat(&self, api: &Api) -> Result<Value, Failure> {
+    /// Sends one heartbeat, and interrupts the attempts that must end.
+    pub async fn beat(&self, api: &Api) -> Result<Value, Failure> {
         let leases = self.all();
         let tokens: Vec<_> = leases.iter().map(|it| it.lease_token).collect();
         let runner = concat!("devart-runner/", env!("CARGO_PKG_VERSION"));

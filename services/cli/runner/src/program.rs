@@ -107,20 +107,20 @@ impl Program {
         if !self.preset.needs_model() {
             return Ok(());
         }
-        ensure!(
-            api.get("/api/gateway").await?["url"].is_string(),
-            "the preset needs the model gateway; set GATEWAY_URL for the API"
-        );
-        let page = api.get("/api/models?limit=200").await?;
-        let models = page["items"].as_array().into_iter().flatten();
-        let names: Vec<_> = models.filter_map(|it| it["name"].as_str()).collect();
+        let address = api.get("/api/gateway").await?;
+        let url = address["url"].as_str();
+        let url = url.context("the preset needs the model gateway; set GATEWAY_URL for the API")?;
+        let listed = api.gateway(url)?.get("/v1/models").await;
+        let listed = listed.context("listing the gateway's models")?;
+        let models = listed["data"].as_array().into_iter().flatten();
+        let names: Vec<_> = models.filter_map(|it| it["id"].as_str()).collect();
         let list = names.join(", ");
         match (&self.model, names.as_slice()) {
             (_, []) => bail!("the gateway has no model; add one with `devart model add`"),
             (None, [only]) => self.model = Some((*only).to_owned()),
             (None, _) => bail!("choose a model with --model: {list}"),
             (Some(model), _) => ensure!(
-                names.contains(&model.as_str()) || page["next_cursor"].is_string(),
+                names.contains(&model.as_str()),
                 "the gateway has no model {model}; it has {list}"
             ),
         }

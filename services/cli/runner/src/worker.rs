@@ -89,6 +89,7 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
                 api: &worker.api,
                 program: &worker.program,
                 options: &worker.options,
+                leases: &worker.leases,
                 lease,
                 task,
             };

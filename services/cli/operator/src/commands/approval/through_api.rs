@@ -76,7 +76,13 @@ async fn explain(remote: &Remote, id: Uuid, error: Error) -> Error {
         && let Ok(Some(item)) = item(remote, id).await
         && let Some(objection) = item["objection"].as_str()
     {
-        return anyhow!("permission denied: {objection}");
+        let advice = match item["lacks_approvers"] == true {
+            true => {
+                ". If you work alone, an admin can turn on self-approval in the console's inbox"
+            }
+            false => "",
+        };
+        return anyhow!("permission denied: {objection}{advice}");
     }
     error
 }

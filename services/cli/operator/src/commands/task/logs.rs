@@ -13,6 +13,8 @@ use crate::remote::Remote;
 use crate::table::{Format, plain};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// A task that waits only briefly is not worth a message.
+const POLLS_BEFORE_HINT: u32 = 3;
 
 /// Which log to print.
 #[derive(Debug, Args)]
@@ -55,16 +57,20 @@ pub(super) async fn run(it: &Logs) -> Result<()> {
 /// Prints the log until the task finishes, and returns the finished task.
 pub(super) async fn follow(remote: &Remote, task_id: Uuid, format: Format) -> Result<Value> {
     let mut reader = Reader::new(task_id, format);
+    let (mut waiting_as, mut polls) = (String::new(), 0);
     loop {
         // The status is read first, so that no line written before the end is missed.
         let task = remote.poll(&format!("/api/tasks/{task_id}")).await?;
         while reader.print(&remote.poll(&reader.path()).await?)? {}
-        if matches!(
-            task["status"].as_str(),
-            Some("DONE" | "FAILED" | "CANCELLED")
-        ) {
+        let status = plain(&task["status"]);
+        if matches!(status.as_str(), "DONE" | "FAILED" | "CANCELLED" | "SKIPPED") {
             return Ok(task);
         }
+        polls = if status == waiting_as { polls + 1 } else { 0 };
+        if polls == POLLS_BEFORE_HINT && status != "IN_PROGRESS" {
+            warn!("The task is {status}; see `devart why {task_id}`.");
+        }
+        waiting_as = status;
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
