@@ -10,6 +10,8 @@ use tokio::process::Command;
 
 use crate::runner::World;
 use crate::support::gateway::add_model;
+use crate::support::queue;
+use crate::support::wait::eventually;
 
 /// Installs an npm package the first time, and returns the folder of its programs.
 async fn install(preset: &str, package: &str) -> Result<PathBuf> {
@@ -49,10 +51,18 @@ async fn finishes_after_approval(preset: &str, package: &str) -> Result<()> {
     world.reaches(id, "AWAITING_APPROVAL").await;
     world.prints(&format!("task {id}: ended")).await;
     assert_eq!(world.provider.served().calls, 0);
-    let raise = "update devart.budgets set limit_usd = 1";
-    sqlx::query(raise).execute(&world.db.owner).await?;
-    world.approve().await?;
-    let task = world.reaches(id, "DONE").await;
+    // An approval pays for one call, so the task asks again for the call after the tool.
+    let task = eventually("the task is done", async || {
+        world.approve().await.ok()?;
+        let task = queue::task(&world.db.owner, id).await.ok()?;
+        (task.status == "DONE").then_some(task)
+    })
+    .await;
+    assert_eq!(
+        world.provider.served().calls,
+        2,
+        "a call was paid for twice"
+    );
     assert_eq!(task.retry_count, 0);
     let result = task.result.context("a result")?.to_string();
     assert!(result.contains("mock"), "{result}");

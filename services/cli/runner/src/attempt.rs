@@ -119,10 +119,11 @@ impl Attempt<'_> {
 
     /// Writes the task's files, and returns the command with the tokens that it is given.
     async fn prepare(&self, directory: &Path) -> Result<(Command, Vec<String>)> {
-        let [work, state, json, text] =
-            ["work", "state", "task.json", "task.txt"].map(|it| directory.join(it));
+        let [work, state, temporary, json, text] =
+            ["work", "state", "tmp", "task.json", "task.txt"].map(|it| directory.join(it));
         fs::create_dir(&work)?;
         fs::create_dir(&state)?;
+        fs::create_dir(&temporary)?;
         let mut task = self.task.clone();
         task.as_object_mut().and_then(|it| it.remove("lease_token"));
         fs::write(&json, task.to_string())?;
@@ -136,6 +137,7 @@ impl Attempt<'_> {
             .collect();
         for (name, path) in [
             ("PWD", &work),
+            ("TMPDIR", &temporary),
             ("DEVART_STATE_DIR", &state),
             ("DEVART_TASK_FILE", &json),
         ] {

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 
 pub type Variables = BTreeMap<String, String>;
 
-const INHERITED: [&str; 16] = [
+const INHERITED: [&str; 15] = [
     "HOME",
     "HTTPS_PROXY",
     "HTTP_PROXY",
@@ -20,7 +20,6 @@ const INHERITED: [&str; 16] = [
     "SHELL",
     "SSL_CERT_DIR",
     "SSL_CERT_FILE",
-    "TMPDIR",
     "TZ",
     "USER",
     "VIRTUAL_ENV",
