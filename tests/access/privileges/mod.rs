@@ -594,7 +594,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "readiness",
         "renew_model_calls",
     ];
-    let realtime = ["is_ready", "readiness", "realtime_view"];
+    let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {
         names.iter().map(|name| format!("{role} {name}")).collect()
     };
