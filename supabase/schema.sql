@@ -37006,6 +37006,8 @@ grant execute on function
     devart_private.realtime_view(text, text, text), devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_realtime;
+-- It casts the value of a filter to the column's domain.
+grant execute on function devart_private.refuse_title() to devart_realtime;
 
 -- Task logs, and task tokens that last as long as their lease
 grant select on devart.task_logs to authenticated, devart_agent;
