@@ -87,7 +87,9 @@ def check_cloudnativepg():
     _, env = container(deployments["api"])
     assert env["GATEWAY_URL"] == "https://b.example.org"
     assert env["OUTBOX_POLL_MS"] == "2000000"
-    assert "statement_timeout" in container(deployments["postgrest"])[1]["PGOPTIONS"]
+    [postgrest] = deployments["postgrest"]["spec"]["template"]["spec"]["containers"]
+    [options] = (it["value"] for it in postgrest["env"] if it["name"] == "PGOPTIONS")
+    assert "statement_timeout" in options
     database = objects("clusters.postgresql.cnpg.io", "devart")["db"]["spec"]
     assert database["postgresql"]["synchronous"]["dataDurability"] == "required"
     assert database["bootstrap"]["initdb"]["localeCType"] == "C.UTF-8"
