@@ -55,6 +55,14 @@ impl Http {
         }
     }
 
+    /// The same caller on connections of its own, which no earlier request can have ended.
+    pub fn reconnected(&self) -> Self {
+        Self {
+            credential: self.credential.clone(),
+            ..Self::new(self.base.clone())
+        }
+    }
+
     /// The same client for somebody with a JWT.
     pub fn with_token(&self, token: &str) -> Self {
         let credential = Some(("authorization", format!("Bearer {token}")));

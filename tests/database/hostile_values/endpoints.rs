@@ -90,8 +90,18 @@ impl World {
     }
 
     pub async fn send(&self, call: &Call<'_>, number: usize) -> Result<Answer> {
+        self.send_by(&self.client(call, number), call, number).await
+    }
+
+    /// The same on a new connection. One that is kept may end with the request before.
+    async fn send_alone(&self, call: &Call<'_>) -> Result<Answer> {
+        let client = self.client(call, 0).reconnected();
+        self.send_by(&client, call, 0).await
+    }
+
+    async fn send_by(&self, client: &Http, call: &Call<'_>, number: usize) -> Result<Answer> {
         let sensible = |name: &str| self.sensible(&call.operation.path, name, number);
-        send(call.request(&self.client(call, number), &sensible)).await
+        send(call.request(client, &sensible)).await
     }
 
     /// Whoever calls. A token for a task, or of a session, is that of what the request names:
@@ -268,7 +278,7 @@ async fn send_all<'a>(world: &World, calls: &[Call<'a>]) -> (BTreeSet<String>, V
 async fn send_again(world: &World, unanswered: &[Call<'_>]) -> BTreeSet<String> {
     let mut faults = BTreeSet::new();
     for call in unanswered {
-        let fault = match world.send(call, 0).await {
+        let fault = match world.send_alone(call).await {
             Ok(answer) if answer.status == 503 => Some(answer.said()),
             Ok(answer) => world.fault(call.operation, &answer),
             Err(_) if call.value.len() > LARGE_BYTES => None,
