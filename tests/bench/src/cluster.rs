@@ -7,7 +7,11 @@ use anyhow::{Context, Result, ensure};
 use devart_stack::cluster::ClusterOptions;
 use devart_tests::cluster::{DATABASE, Guarded, migrate_with_logins};
 
-/// A migrated database with the bare tables beside it.
+/// The tables that grow with devart's tasks.
+pub const TASK_TABLES: &str = "devart.tasks, devart.task_dependencies, devart.task_events";
+
+/// A database of the cluster: migrated, with the bare tables beside it, unless it is a peer's.
+#[derive(Clone)]
 pub struct BenchCluster {
     cluster: Arc<Guarded>,
     database: &'static str,
@@ -26,6 +30,13 @@ impl BenchCluster {
     pub async fn with_plain_notify(&self, database: &'static str) -> Result<Self> {
         self.cluster.create_database(database)?;
         Self::prepare(Arc::clone(&self.cluster), database).await
+    }
+
+    /// An empty database in the same server.
+    pub fn without_devart(&self, database: &'static str) -> Result<Self> {
+        self.cluster.create_database(database)?;
+        let cluster = Arc::clone(&self.cluster);
+        Ok(BenchCluster { cluster, database })
     }
 
     async fn prepare(cluster: Arc<Guarded>, database: &'static str) -> Result<Self> {
@@ -77,7 +88,9 @@ impl BenchCluster {
     /// Empties the queues and fills them with `tasks` waiting ones each, then lets the server settle,
     /// so that no measurement pays for the preparation of another.
     pub fn fill(&self, tasks: u32) -> Result<()> {
-        self.sql("truncate devart.tasks, devart.task_dependencies, devart.task_events, bare.queue, bare.plain, bare.woken, bare.notified")?;
+        self.sql(&format!(
+            "truncate {TASK_TABLES}, bare.queue, bare.plain, bare.woken, bare.notified"
+        ))?;
         self.sql(&format!(
             "insert into bare.queue select from generate_series(1, {tasks})"
         ))?;

@@ -41,13 +41,19 @@ impl Compared {
         self.text_against("bare")
     }
 
+    /// The same as a factor: `0.52 × (0.44 to 0.58)`.
+    pub fn text_as_factor(&self) -> String {
+        format!("{:.2} × {}", self.ratio(), self.range())
+    }
+
     /// The same where what is compared with has another name.
     pub fn text_against(&self, name: &str) -> String {
+        format!("{:.2} of {name} {}", self.ratio(), self.range())
+    }
+
+    fn range(&self) -> String {
         let (lowest, highest) = (self.ratios[0], self.ratios[self.ratios.len() - 1]);
-        format!(
-            "{:.2} of {name} ({lowest:.2} to {highest:.2})",
-            self.ratio()
-        )
+        format!("({lowest:.2} to {highest:.2})")
     }
 }
 

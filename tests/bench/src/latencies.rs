@@ -18,6 +18,11 @@ impl Latencies {
     }
 
     /// In milliseconds.
+    pub fn p50_ms(&self) -> f64 {
+        self.percentile_ms(50.0)
+    }
+
+    /// In milliseconds.
     pub fn p99_ms(&self) -> f64 {
         self.percentile_ms(99.0)
     }

@@ -10,6 +10,7 @@ mod latencies;
 mod pgbench;
 mod report;
 mod scenarios;
+mod steady_rate;
 
 use anyhow::Result;
 use clap::{Parser, ValueEnum};
@@ -20,8 +21,9 @@ use report::Report;
 /// What can be measured.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Scenario {
+    Peers,
+    #[value(alias = "batch")]
     Drain,
-    Batch,
     Steps,
     Create,
     CreateByApi,
@@ -70,8 +72,10 @@ async fn main() -> Result<()> {
         |scenario| arguments.scenarios.is_empty() || arguments.scenarios.contains(&scenario);
     let cluster = BenchCluster::start().await?;
     let mut report = Report::default();
-    if chosen(Scenario::Drain) || chosen(Scenario::Batch) {
-        scenarios::drain::run(&cluster, arguments.seconds, &mut report)?;
+    if chosen(Scenario::Peers) {
+        scenarios::peers::run(&cluster, arguments.seconds, &mut report).await?;
+    } else if chosen(Scenario::Drain) {
+        scenarios::peers::without_peers(&cluster, arguments.seconds, &mut report).await?;
     }
     if chosen(Scenario::Steps) {
         scenarios::steps::run(&cluster, arguments.seconds, &mut report)?;

@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail};
 use devart_stack::postgres::Postgres;
 
 use crate::cluster::BenchCluster;
+use crate::steady_rate::steady_rate;
 
 /// One run of a script.
 pub struct Run<'a> {
@@ -31,9 +32,16 @@ pub struct Measured {
     pub tps: f64,
     /// Latencies of all runs of the script in microseconds, sorted.
     latencies_us: Vec<u64>,
+    /// When each of them ended, in microseconds.
+    ended_us: Vec<u64>,
 }
 
 impl Measured {
+    /// Transactions per second once the connections are warm, for short runs.
+    pub fn steady_tps(self) -> Result<f64> {
+        steady_rate(self.ended_us)
+    }
+
     /// A percentile (0 to 100) of the latencies, in milliseconds.
     pub fn percentile_ms(&self, percentile: f64) -> f64 {
         percentile_of(&self.latencies_us, percentile) as f64 / 1e3
@@ -82,9 +90,12 @@ impl Run<'_> {
                 String::from_utf8_lossy(&output.stderr)
             );
         }
+        let (mut latencies_us, ended_us): (Vec<_>, Vec<_>) = logged(&dir)?.into_iter().unzip();
+        latencies_us.sort_unstable();
         let measured = Measured {
             tps: tps_of(&text)?,
-            latencies_us: latencies(&dir)?,
+            latencies_us,
+            ended_us,
         };
         fs::remove_dir_all(&dir)?;
         Ok(measured)
@@ -100,8 +111,8 @@ fn tps_of(output: &str) -> Result<f64> {
         .context("reading tps")
 }
 
-/// The third column of pgbench's logs, one file per thread.
-fn latencies(dir: &std::path::Path) -> Result<Vec<u64>> {
+/// The latency and the end of each transaction in pgbench's logs, one file per thread.
+fn logged(dir: &std::path::Path) -> Result<Vec<(u64, u64)>> {
     let mut all = Vec::new();
     for entry in fs::read_dir(dir)? {
         let path = entry?.path();
@@ -110,14 +121,16 @@ fn latencies(dir: &std::path::Path) -> Result<Vec<u64>> {
             .is_some_and(|name| name.to_string_lossy().starts_with("latency"))
         {
             let log = fs::read_to_string(path)?;
-            all.extend(
-                log.lines()
-                    .filter_map(|line| line.split(' ').nth(2)?.parse::<u64>().ok()),
-            );
+            all.extend(log.lines().filter_map(latency_and_end));
         }
     }
-    all.sort_unstable();
     Ok(all)
+}
+
+/// A line has: client, transaction, latency, script, and the end in seconds and microseconds.
+fn latency_and_end(line: &str) -> Option<(u64, u64)> {
+    let column = |place| line.split(' ').nth(place)?.parse::<u64>().ok();
+    Some((column(2)?, column(4)? * 1_000_000 + column(5)?))
 }
 
 #[cfg(test)]

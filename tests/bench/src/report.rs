@@ -4,6 +4,8 @@
 #[derive(Default)]
 pub struct Report {
     rows: Vec<Row>,
+    /// Tables with other columns, in Markdown.
+    tables: Vec<String>,
 }
 
 struct Row {
@@ -24,6 +26,11 @@ impl Report {
         self.add(what, measured, "", None);
     }
 
+    /// A table of its own.
+    pub fn append(&mut self, markdown: String) {
+        self.tables.push(markdown);
+    }
+
     fn add(&mut self, what: &str, measured: String, target: &str, met: Option<bool>) {
         eprintln!("{what}: {measured}");
         let (what, target) = (what.to_owned(), target.to_owned());
@@ -35,19 +42,29 @@ impl Report {
         });
     }
 
-    /// Prints everything as a Markdown table.
+    /// Prints everything as Markdown tables.
     pub fn print(&self) {
-        println!("| what | measured | target | met |\n|---|---|---|---|");
+        for table in &self.tables {
+            println!("{table}\n");
+        }
+        if !self.rows.is_empty() {
+            println!("| what | measured | target | met |\n|---|---|---|---|");
+        }
         for row in &self.rows {
-            let met = match row.met {
-                Some(true) => "yes",
-                Some(false) => "**no**",
-                None => "",
-            };
+            let met = verdict(row.met);
             println!(
                 "| {} | {} | {} | {met} |",
                 row.what, row.measured, row.target
             );
         }
+    }
+}
+
+/// The cell of the column "met".
+pub fn verdict(met: Option<bool>) -> &'static str {
+    match met {
+        Some(true) => "yes",
+        Some(false) => "**no**",
+        None => "",
     }
 }

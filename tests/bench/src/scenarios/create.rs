@@ -1,4 +1,4 @@
-//! Enqueuing: what a wake-up costs an insert, and creating tasks, one by one and in bulk.
+//! What a wake-up costs an insert.
 
 use anyhow::Result;
 use sqlx::postgres::PgListener;
@@ -11,14 +11,8 @@ use crate::report::Report;
 
 const BARE: &str = include_str!("../../sql/bare_create.sql");
 
-pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
-    wakeups(cluster, seconds, report).await?;
-    one_by_one(cluster, seconds, report)?;
-    in_bulk(cluster, seconds, report)
-}
-
 /// The same insert without anybody to wake, with a wake-up, and with plain NOTIFY.
-async fn wakeups(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
+pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
     cluster.fill(0)?;
     let listener = listen(cluster).await?;
     let woken = script(include_str!("../../sql/woken_create.sql"), 16, seconds);
@@ -50,32 +44,6 @@ async fn listen(cluster: &BenchCluster) -> Result<JoinHandle<()>> {
     Ok(tokio::spawn(async move {
         while listener.recv().await.is_ok() {}
     }))
-}
-
-fn one_by_one(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
-    cluster.fill(0)?;
-    let create = script(include_str!("../../sql/create.sql"), 16, seconds);
-    let create = compare(cluster, &script(BARE, 16, seconds), &create)?;
-    report.judge(
-        "`create_task`, 16 clients",
-        format!("{:.0} tasks/s, {}", create.devart, create.text()),
-        "0.5 of bare",
-        create.ratio() >= 0.5,
-    );
-    Ok(())
-}
-
-fn in_bulk(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
-    cluster.fill(0)?;
-    let create = script(include_str!("../../sql/create_bulk.sql"), 2, seconds);
-    let bulk = create.measure(cluster)?.tps * 1000.0;
-    report.judge(
-        "`create_tasks`, 1,000 at a time, 2 clients",
-        format!("{bulk:.0} tasks/s"),
-        "50,000/s",
-        bulk >= 50_000.0,
-    );
-    Ok(())
 }
 
 fn script(script: &str, clients: u32, seconds: u32) -> Run<'_> {

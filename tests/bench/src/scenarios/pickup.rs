@@ -49,7 +49,7 @@ async fn by_sql(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Re
     let bare = cluster.with_plain_notify("bare").await?;
     let plain = cluster.with_plain_notify("plain_notify").await?;
     let queues = [
-        Queue::bare(&bare).await?,
+        Queue::empty(&bare, Statements::bare()).await?,
         Queue::devart(cluster).await?,
         Queue::devart(&plain).await?,
     ];
@@ -80,10 +80,44 @@ fn report_by_sql([bare, notifier, plain]: &[Latencies; 3], report: &mut Report) 
     );
 }
 
-/// Where a producer writes, and a consumer listens and claims as long as the queue is kept.
-struct Queue {
-    pool: PgPool,
+/// The SQL of one kind of queue.
+#[derive(Clone)]
+pub(super) struct Statements {
     /// Creates a task with the time at which it was enqueued.
+    pub create: &'static str,
+    /// Where new tasks are announced.
+    pub channel: &'static str,
+    /// Gives the time that `create` was told.
+    pub claim: String,
+}
+
+impl Statements {
+    pub fn devart(agent: &str) -> Self {
+        Statements {
+            create: CREATE_TASK,
+            channel: "devart_tasks",
+            claim: format!("select {ENQUEUED_AT} from devart.claim_next_task('{agent}')"),
+        }
+    }
+
+    /// What two commits and a NOTIFY take at the least.
+    pub fn bare() -> Self {
+        Statements {
+            create: "insert into bare.notified (payload) values (jsonb_build_object('enqueued_at_us', $1::bigint))",
+            channel: "devart_bench",
+            claim: format!(
+                "update bare.notified set status = 1 where id = (
+                     select id from bare.notified where status = 0 and lane_id = 1
+                     order by priority, ready_at limit 1 for update skip locked)
+                 returning {ENQUEUED_AT}"
+            ),
+        }
+    }
+}
+
+/// Where a producer writes, and a consumer listens and claims as long as the queue is kept.
+pub(super) struct Queue {
+    pool: PgPool,
     create: &'static str,
     latencies: Receiver<u64>,
     consumer: JoinHandle<Result<()>>,
@@ -92,30 +126,20 @@ struct Queue {
 impl Queue {
     async fn devart(cluster: &BenchCluster) -> Result<Self> {
         let (agent, _) = cluster.register_agent("pickup by sql")?;
-        let claim = format!("select {ENQUEUED_AT} from devart.claim_next_task('{agent}')");
-        Self::open(cluster, CREATE_TASK, "devart_tasks", claim).await
+        Self::empty(cluster, Statements::devart(&agent)).await
     }
 
-    /// What two commits and a NOTIFY take at the least.
-    async fn bare(cluster: &BenchCluster) -> Result<Self> {
-        let create = "insert into bare.notified (payload) values (jsonb_build_object('enqueued_at_us', $1::bigint))";
-        let claim = format!(
-            "update bare.notified set status = 1 where id = (
-                 select id from bare.notified where status = 0 and lane_id = 1
-                 order by priority, ready_at limit 1 for update skip locked)
-             returning {ENQUEUED_AT}"
-        );
-        Self::open(cluster, create, "devart_bench", claim).await
-    }
-
-    /// `claim` gives the time that `create` was told.
-    async fn open(
-        cluster: &BenchCluster,
-        create: &'static str,
-        channel: &'static str,
-        claim: String,
-    ) -> Result<Self> {
+    async fn empty(cluster: &BenchCluster, statements: Statements) -> Result<Self> {
         cluster.fill(0)?;
+        Self::open(cluster, statements).await
+    }
+
+    pub async fn open(cluster: &BenchCluster, statements: Statements) -> Result<Self> {
+        let Statements {
+            create,
+            channel,
+            claim,
+        } = statements;
         let pool = connect(cluster).await?;
         let (sender, latencies) = mpsc::channel();
         let consumer = tokio::spawn(consume(pool.clone(), channel, claim, sender));
@@ -127,7 +151,7 @@ impl Queue {
         })
     }
 
-    async fn pickups(&self, seconds: u32) -> Result<Vec<u64>> {
+    pub async fn pickups(&self, seconds: u32) -> Result<Vec<u64>> {
         enqueue_and_collect(&self.pool, self.create, seconds, &self.latencies).await
     }
 }

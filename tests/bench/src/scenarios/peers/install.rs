@@ -1,0 +1,80 @@
+//! Installs the pinned peers into `.devart/peers`, and each one's schema into a database of its own.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result};
+use devart_common::layout::Layout;
+use devart_common::run_as::run;
+use devart_stack::setup::node;
+
+use crate::cluster::BenchCluster;
+
+/// The claims in `sql/peers` are this version's. 0.18 needs a newer Node.js than devart does.
+const NPM_PACKAGE: &str = "graphile-worker@0.17.3";
+const PYPI_PACKAGES: [&str; 2] = ["pgmq==1.1.4", "dbos==3.9.0"];
+
+pub struct Peers {
+    layout: Layout,
+    dir: PathBuf,
+}
+
+impl Peers {
+    /// Needs a network only the first time.
+    pub fn install() -> Result<Self> {
+        let repo = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let layout = Layout { repo };
+        let dir = layout.home().join("peers");
+        if !dir.join("bin/pip").exists() {
+            run(Command::new("/usr/bin/python3")
+                .args(["-m", "venv"])
+                .arg(&dir))?;
+        }
+        run(Command::new(dir.join("bin/pip"))
+            .arg("install")
+            .args(PYPI_PACKAGES))
+        .context("installing pgmq and DBOS")?;
+        run(node::command(&layout, "npm")
+            .args([
+                "install",
+                "--prefer-offline",
+                "--ignore-scripts",
+                "--no-audit",
+            ])
+            .args(["--save-exact", "--prefix=.", NPM_PACKAGE])
+            .current_dir(&dir))
+        .context("installing graphile-worker; did `devart setup` run?")?;
+        Ok(Peers { layout, dir })
+    }
+
+    pub fn graphile(&self, cluster: &BenchCluster) -> Result<BenchCluster> {
+        let database = cluster.without_devart("graphile")?;
+        run(node::command(&self.layout, "node")
+            .args(["node_modules/.bin/graphile-worker", "--schema-only"])
+            .env("DATABASE_URL", database.url())
+            .current_dir(&self.dir))?;
+        database.sql(include_str!("../../../sql/peers/graphile_setup.sql"))?;
+        Ok(database)
+    }
+
+    pub fn pgmq(&self, cluster: &BenchCluster) -> Result<BenchCluster> {
+        let database = cluster.without_devart("pgmq")?;
+        let print = "from pgmq.install import get_embedded_install_sql as sql; print(sql())";
+        database.sql(&run(self.python().args(["-c", print]))?)?;
+        database.sql(include_str!("../../../sql/peers/pgmq_setup.sql"))?;
+        Ok(database)
+    }
+
+    pub fn dbos(&self, cluster: &BenchCluster) -> Result<BenchCluster> {
+        let database = cluster.without_devart("dbos")?;
+        run(Command::new(self.dir.join("bin/dbos"))
+            .args(["migrate", "--sys-db-url", &database.url()])
+            .current_dir(&self.dir))?;
+        Ok(database)
+    }
+
+    /// The Python that has pgmq and DBOS.
+    pub fn python(&self) -> Command {
+        Command::new(self.dir.join("bin/python"))
+    }
+}
