@@ -100,11 +100,13 @@ async fn an_agent_gets_no_more_tasks_than_it_may_have_in_hand() -> Result<()> {
 async fn by_default_one_agent_does_not_take_all() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
-    create_many(&db.owner, 3000).await?;
+    for _ in 0..12 {
+        create_many(&db.owner, 1000).await?;
+    }
     let mut taken = 0;
-    for _ in 0..4 {
+    for _ in 0..12 {
         taken += claim_batch(&db.owner, agent.id, 1000).await?.len();
     }
-    assert_eq!(taken, 1000);
+    assert_eq!(taken, 10_000);
     Ok(())
 }

@@ -94,6 +94,26 @@ async fn a_database_with_rows_of_every_feature_keeps_each_value() -> Result<()> 
 }
 
 #[tokio::test]
+async fn the_limit_of_running_tasks_follows_its_default_unless_it_was_set() -> Result<()> {
+    for version in ["0.2.0", "0.3.0"] {
+        for (own, expected) in [(None, 10_000), (Some(500), 500)] {
+            let db = Database::empty().await?;
+            install(&mut db.session().await?, version).await?;
+            if let Some(own) = own {
+                db.set("max_tasks_in_hand", json!(own)).await?;
+            }
+            migrate(&db.url()).await?;
+            let limit: Value =
+                sqlx::query_scalar("select devart_private.setting('max_tasks_in_hand')")
+                    .fetch_one(&db.owner)
+                    .await?;
+            assert_eq!(limit, json!(expected), "{version}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_agent_at_work_goes_on_with_the_lease_token_that_it_has() -> Result<()> {
     const TOKEN: &str = "01900000-0000-7000-8000-0000000000ff";
     let db = Database::empty().await?;

@@ -27,7 +27,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('max_rescues', '10',
      'How many times a task''s lease may expire before the task fails.',
      '{"type": "integer", "unit": "times", "minimum": 1, "maximum": 1000}'),
-    ('max_tasks_in_hand', '1000',
+    ('max_tasks_in_hand', '10000',
      'The most tasks that one agent may have in progress.',
      '{"type": "integer", "unit": "tasks", "minimum": 1, "maximum": 1000000}'),
     ('max_tasks_waiting_per_agent', '1000',
