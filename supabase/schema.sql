@@ -7137,7 +7137,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('max_rescues', '10',
      'How many times a task''s lease may expire before the task fails.',
      '{"type": "integer", "unit": "times", "minimum": 1, "maximum": 1000}'),
-    ('max_tasks_in_hand', '1000',
+    ('max_tasks_in_hand', '10000',
      'The most tasks that one agent may have in progress.',
      '{"type": "integer", "unit": "tasks", "minimum": 1, "maximum": 1000000}'),
     ('max_tasks_waiting_per_agent', '1000',
@@ -11645,8 +11645,28 @@ begin
 end
 $$;
 
--- What these agents do, for who may see all: at most 1000 of them. spent_today_usd: since 0:00 UTC.
--- The others: devart_private.work_of_agent.
+-- How many tasks each agent is running now. devart.agents.active_task_count is older, and stays 0
+-- for an agent that sends no heartbeats.
+create or replace function devart_private.running_task_counts()
+returns table (agent_id uuid, tasks int) language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select t.agent_id, count(*)::int from devart.tasks t
+    where t.status = 'IN_PROGRESS' group by t.agent_id
+$$;
+
+-- The agents that can claim nothing because they are running max_tasks_in_hand tasks or more.
+create or replace function devart_private.agents_at_limit()
+returns table (id uuid, name text, tasks int, max_tasks int) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.id, a.name::text, r.tasks, l.max_tasks::int
+    from devart_private.setting_number('max_tasks_in_hand') l (max_tasks)
+    join devart_private.running_task_counts() r on r.tasks >= l.max_tasks
+    join devart.agents a on a.id = r.agent_id
+$$;
+
+-- What these agents do, for who may see all: at most 1000 of them. active_task_count: as of now.
+-- spent_today_usd: since 0:00 UTC. The others: devart_private.work_of_agent.
 -- Errors: 22023 too many ids.
 create or replace function devart.agent_activity(
     agent_ids uuid[], since timestamptz default now() - interval '1 hour'
@@ -11669,12 +11689,15 @@ begin
     return query
     with spent as materialized (
         select u.agent_id, u.spent_usd from devart.usage_by('{agent}', v_today, v_today) u
+    ), running as materialized (
+        select c.agent_id, c.tasks from devart_private.running_task_counts() c
     )
-    select a.id, a.name, a.status, a.last_heartbeat_at, a.active_task_count,
+    select a.id, a.name, a.status, a.last_heartbeat_at, coalesce(r.tasks, 0),
            exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id),
            coalesce(s.spent_usd, 0), w.done, w.failed, w.attempts
     from devart.agents a
     left join spent s on s.agent_id = a.id
+    left join running r on r.agent_id = a.id
     cross join lateral devart_private.work_of_agent(a.id, agent_activity.since) w
     where a.id = any (agent_activity.agent_ids)
     order by a.id desc;
@@ -12987,17 +13010,57 @@ set search_path = pg_catalog, pg_temp as $$
     where d.task_id = p_task_id and d.agent_id = p_agent_id and d.until > clock_timestamp()
 $$;
 
+-- Its form without p_at_limit.
+drop function if exists devart_private.agents_for(devart.tasks);
+
 -- The agents that could take the task now, ten at most; for an agent that asks: itself, if so.
-create or replace function devart_private.agents_for(p_task devart.tasks)
+create or replace function devart_private.agents_for(p_task devart.tasks, p_at_limit uuid[])
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(jsonb_build_object('id', a.id, 'name', a.name)), '[]')
     from (
         select a.id, a.name from devart_private.able_agents(p_task) a
         where not a.is_paused and (devart_private.sees_all() or a.id = devart.my_agent_id())
-          and devart_private.offered_again_at(p_task.id, a.id) is null
+          and devart_private.offered_again_at(p_task.id, a.id) is null and a.id <> all (p_at_limit)
         order by a.status, a.name limit 10
     ) a
+$$;
+
+-- Why a queued task waits if only max_tasks_in_hand keeps agents from claiming it; otherwise null.
+-- An agent that has never sent a heartbeat counts as online here, since it is running tasks. Names
+-- and numbers are only for callers who may read agents and settings.
+create or replace function devart_private.why_at_limit(p_task devart.tasks, p_at_limit uuid[])
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with held_back as (
+        select l.*, row_number() over (order by l.tasks desc, l.name) as place
+        from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
+        where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
+          and a.capabilities @> p_task.required_capabilities
+          and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
+          and devart_private.offered_again_at(p_task.id, a.id) is null
+    )
+    select jsonb_build_object(
+        'since', p_task.ready_at,
+        'movers', devart_private.movers('agent', coalesce(
+            jsonb_agg(jsonb_build_object('id', h.id, 'name', h.name) order by h.place) filter (
+                where case when devart_private.sees_all() then h.place <= 10
+                           else h.id = devart.my_agent_id() end),
+            '[]')),
+        'why', format(
+            'Queued, but every agent that could claim it is at the limit of running tasks%s. '
+            'An admin can raise the limit in the console''s Settings, or with: '
+            'devart settings set max_tasks_in_hand NUMBER',
+            case when devart_private.sees_all() then format(
+                ' (%s per agent): %s%s', min(h.max_tasks),
+                string_agg(format('%s has %s', h.name, h.tasks), ', ' order by h.place)
+                    filter (where h.place <= 3),
+                case when count(*) > 3 then format(', and %s more', count(*) - 3) end) end))
+    from held_back h
+    having count(*) > 0 and not exists (
+        select from devart_private.able_agents(p_task) a
+        where not a.is_paused and a.id <> all (p_at_limit)
+          and devart_private.offered_again_at(p_task.id, a.id) is null)
 $$;
 
 -- Each of these says it of a task in one state: a sentence, and members of why's answer.
@@ -13005,7 +13068,10 @@ create or replace function devart_private.why_todo(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_agents jsonb := devart_private.agents_for(p_task);
+    v_at_limit uuid[] := array(select l.id from devart_private.agents_at_limit() l);
+    v_why_at_limit jsonb := case
+        when v_at_limit <> '{}' then devart_private.why_at_limit(p_task, v_at_limit) end;
+    v_agents jsonb := devart_private.agents_for(p_task, v_at_limit);
     -- Null when there are none.
     v_are_paused boolean := (
         select bool_and(a.is_paused) from devart_private.able_agents(p_task) a);
@@ -13016,6 +13082,9 @@ declare
         cross join lateral devart_private.offered_again_at(p_task.id, a.id) o (at)
         where not a.is_paused);
 begin
+    if v_why_at_limit is not null then
+        return v_why_at_limit;
+    end if;
     return jsonb_build_object(
         'since', p_task.ready_at, 'until', v_again,
         'movers', case when v_are_paused then '[{"kind": "people"}]'

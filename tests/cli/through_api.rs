@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::cli::{Folder, Ran, devart, run, without_database};
-use crate::support::queue::{claim, complete, create, status};
+use crate::support::queue::{claim, claim_batch, complete, create, create_many, status};
 
 const WORKFLOW: &str = "name: greet\ntemplates:\n  - key: hello\n    title_template: Hello\n";
 
@@ -104,6 +104,38 @@ async fn tasks_agents_services_and_budgets_are_managed_by_name_and_short_id() ->
     assert_eq!(admin.ok("resume agent coder")?, "Resumed.");
     admin.ok("agent deactivate coder")?;
     assert_eq!(admin.json("agent list")?[0]["status"], "DEACTIVATED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn why_names_the_agents_at_their_task_limit_through_the_api_and_the_database() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = Admin::new(&db, &api).await?;
+    let (full, other) = (db.agent(&[]).await?, db.agent(&[]).await?);
+    create_many(&db.owner, 3).await?;
+    claim_batch(&db.owner, full.id, 2).await?;
+    claim(&db.owner, other.id).await?;
+    let task = create(&db.owner, json!({"title": "waits"})).await?;
+    let both = |line: &str| -> Result<[String; 2]> {
+        let from_database = devart(&db.url(), &words(line))?.ok().stdout;
+        Ok([admin.ok(line)?, from_database])
+    };
+    for said in both("why")? {
+        assert!(!said.contains("limit"), "{said}");
+    }
+
+    db.set("max_tasks_in_hand", json!(2)).await?;
+    let advice = "devart settings set max_tasks_in_hand NUMBER";
+    for said in both("why")? {
+        assert_eq!(said.matches(" running, limit ").count(), 1, "{said}");
+        assert!(said.contains(": 2 running, limit 2\n"), "{said}");
+        assert!(said.contains(advice), "{said}");
+    }
+    for said in both(&format!("why {task}"))? {
+        assert!(said.contains(" has 2. ") && said.contains(advice), "{said}");
+    }
+    assert_eq!(admin.json("why")?, json!([]));
     Ok(())
 }
 

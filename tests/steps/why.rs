@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::{at_work, begin, complete, wait_for};
 use crate::support::budget::{claim_funded, costly_task, service};
 use crate::support::cluster::{self, DATABASE};
-use crate::support::queue::{claim, create, expire_lease, fail, status};
+use crate::support::queue::{claim, claim_batch, create, create_many, expire_lease, fail, status};
 use crate::support::{Database, run_sql};
 
 async fn why(pool: &PgPool, task_id: Uuid) -> Result<Value> {
@@ -214,6 +214,99 @@ async fn a_task_that_all_who_are_there_gave_back_waits_for_the_time_of_the_first
     let free = "Queued for the next available agent.";
     let expected = (free.to_owned(), vec!["agent".to_owned()]);
     assert_eq!(says(&db.owner, task).await?, expected);
+    Ok(())
+}
+
+const AT_LIMIT: &str =
+    "Queued, but every agent that could claim it is at the limit of running tasks";
+const RAISE_IT: &str = "An admin can raise the limit in the console's Settings, or with: \
+    devart settings set max_tasks_in_hand NUMBER";
+
+/// An agent that has claimed so many new tasks, and has sent no heartbeat.
+async fn running(db: &Database, name: &str, tasks: i32) -> Result<Uuid> {
+    let id = sqlx::query_scalar("select (devart.register_agent($1) ->> 'id')::uuid")
+        .bind(name)
+        .fetch_one(&db.owner)
+        .await?;
+    create_many(&db.owner, tasks).await?;
+    claim_batch(&db.owner, id, tasks).await?;
+    Ok(id)
+}
+
+#[tokio::test]
+async fn the_limit_of_running_tasks_is_the_reason_while_no_agent_has_room() -> Result<()> {
+    let db = Database::create().await?;
+    db.set("max_tasks_in_hand", json!(2)).await?;
+    let (full, other) = (
+        running(&db, "full", 2).await?,
+        running(&db, "other", 1).await?,
+    );
+    let task = create(&db.owner, json!({"title": "t"})).await?;
+    let limited: &str = &format!("{AT_LIMIT} (2 per agent): full has 2. {RAISE_IT}");
+    let free = "Queued for the next available agent.";
+    let beat = "select devart.agent_heartbeat($1)";
+    let pause = "select devart.pause('agent', $1)";
+    let resume = "select devart.resume('agent', $1)";
+    let go_offline = "update devart.agents set status = 'OFFLINE' where id = $1";
+    let decline = "insert into devart_private.declined_tasks
+        select id, $1, now() + interval '1 hour' from devart.tasks where status = 'TODO'";
+    let paused = "Queued, but every agent that could claim it is paused.";
+    assert_eq!(
+        says(&db.owner, task).await?.0,
+        limited,
+        "without heartbeats"
+    );
+    for (change, agent, sentence, movers) in [
+        (beat, full, limited, vec![full]),
+        (pause, full, paused, vec![]),
+        (resume, full, limited, vec![full]),
+        (go_offline, full, "Queued, but no agent is online.", vec![]),
+        (beat, full, limited, vec![full]),
+        (beat, other, free, vec![other]),
+        (pause, other, limited, vec![full]),
+        (resume, other, free, vec![other]),
+        (decline, other, limited, vec![full]),
+    ] {
+        sqlx::query(change).bind(agent).execute(&db.owner).await?;
+        let answer = why(&db.owner, task).await?;
+        assert_eq!(answer["why"], sentence, "{change}");
+        let named = answer["movers"].as_array().context("movers")?;
+        let named: Vec<&Value> = named.iter().filter_map(|it| it.get("id")).collect();
+        assert_eq!(json!(named), json!(movers), "{change}");
+    }
+    let odd = json!({"title": "o", "required_capabilities": ["magic"]});
+    let (sentence, _) = says(&db.owner, create(&db.owner, odd).await?).await?;
+    assert!(sentence.contains("required capabilities"), "{sentence}");
+    db.set("max_tasks_in_hand", json!(3)).await?;
+    assert_eq!(says(&db.owner, task).await?.0, free);
+    Ok(())
+}
+
+#[tokio::test]
+async fn users_learn_which_agents_are_at_the_limit_and_agents_do_not() -> Result<()> {
+    let (db, asking, held) = at_work().await?;
+    for (name, tasks) in [("a", 2), ("b", 3), ("c", 2)] {
+        running(&db, name, tasks).await?;
+    }
+    db.set("max_tasks_in_hand", json!(1)).await?;
+    let mut agent = db.session_as(asking.caller()).await?;
+    let create_child = "select (devart.create_task('child', parent_task_id => $1)).id";
+    let child: Uuid = sqlx::query_scalar(create_child)
+        .bind(held.task_id)
+        .fetch_one(&mut agent)
+        .await?;
+    let ask = || sqlx::query_scalar::<_, Value>("select devart.why($1)").bind(child);
+
+    let mut viewer = db.session_as(db.person("viewer").await?).await?;
+    let answer = ask().fetch_one(&mut viewer).await?;
+    let agents = "(1 per agent): b has 3, a has 2, c has 2, and 1 more";
+    assert_eq!(answer["why"], format!("{AT_LIMIT} {agents}. {RAISE_IT}"));
+    assert_eq!(answer["movers"].as_array().map(Vec::len), Some(4));
+
+    let answer = ask().fetch_one(&mut agent).await?;
+    assert_eq!(answer["why"], format!("{AT_LIMIT}. {RAISE_IT}"));
+    assert_eq!(answer["movers"].as_array().map(Vec::len), Some(1));
+    assert_eq!(answer["movers"][0]["id"], json!(asking.id));
     Ok(())
 }
 

@@ -58,8 +58,28 @@ begin
 end
 $$;
 
--- What these agents do, for who may see all: at most 1000 of them. spent_today_usd: since 0:00 UTC.
--- The others: devart_private.work_of_agent.
+-- How many tasks each agent is running now. devart.agents.active_task_count is older, and stays 0
+-- for an agent that sends no heartbeats.
+create or replace function devart_private.running_task_counts()
+returns table (agent_id uuid, tasks int) language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select t.agent_id, count(*)::int from devart.tasks t
+    where t.status = 'IN_PROGRESS' group by t.agent_id
+$$;
+
+-- The agents that can claim nothing because they are running max_tasks_in_hand tasks or more.
+create or replace function devart_private.agents_at_limit()
+returns table (id uuid, name text, tasks int, max_tasks int) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.id, a.name::text, r.tasks, l.max_tasks::int
+    from devart_private.setting_number('max_tasks_in_hand') l (max_tasks)
+    join devart_private.running_task_counts() r on r.tasks >= l.max_tasks
+    join devart.agents a on a.id = r.agent_id
+$$;
+
+-- What these agents do, for who may see all: at most 1000 of them. active_task_count: as of now.
+-- spent_today_usd: since 0:00 UTC. The others: devart_private.work_of_agent.
 -- Errors: 22023 too many ids.
 create or replace function devart.agent_activity(
     agent_ids uuid[], since timestamptz default now() - interval '1 hour'
@@ -82,12 +102,15 @@ begin
     return query
     with spent as materialized (
         select u.agent_id, u.spent_usd from devart.usage_by('{agent}', v_today, v_today) u
+    ), running as materialized (
+        select c.agent_id, c.tasks from devart_private.running_task_counts() c
     )
-    select a.id, a.name, a.status, a.last_heartbeat_at, a.active_task_count,
+    select a.id, a.name, a.status, a.last_heartbeat_at, coalesce(r.tasks, 0),
            exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id),
            coalesce(s.spent_usd, 0), w.done, w.failed, w.attempts
     from devart.agents a
     left join spent s on s.agent_id = a.id
+    left join running r on r.agent_id = a.id
     cross join lateral devart_private.work_of_agent(a.id, agent_activity.since) w
     where a.id = any (agent_activity.agent_ids)
     order by a.id desc;

@@ -90,17 +90,57 @@ set search_path = pg_catalog, pg_temp as $$
     where d.task_id = p_task_id and d.agent_id = p_agent_id and d.until > clock_timestamp()
 $$;
 
+-- Its form without p_at_limit.
+drop function if exists devart_private.agents_for(devart.tasks);
+
 -- The agents that could take the task now, ten at most; for an agent that asks: itself, if so.
-create or replace function devart_private.agents_for(p_task devart.tasks)
+create or replace function devart_private.agents_for(p_task devart.tasks, p_at_limit uuid[])
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(jsonb_build_object('id', a.id, 'name', a.name)), '[]')
     from (
         select a.id, a.name from devart_private.able_agents(p_task) a
         where not a.is_paused and (devart_private.sees_all() or a.id = devart.my_agent_id())
-          and devart_private.offered_again_at(p_task.id, a.id) is null
+          and devart_private.offered_again_at(p_task.id, a.id) is null and a.id <> all (p_at_limit)
         order by a.status, a.name limit 10
     ) a
+$$;
+
+-- Why a queued task waits if only max_tasks_in_hand keeps agents from claiming it; otherwise null.
+-- An agent that has never sent a heartbeat counts as online here, since it is running tasks. Names
+-- and numbers are only for callers who may read agents and settings.
+create or replace function devart_private.why_at_limit(p_task devart.tasks, p_at_limit uuid[])
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with held_back as (
+        select l.*, row_number() over (order by l.tasks desc, l.name) as place
+        from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
+        where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
+          and a.capabilities @> p_task.required_capabilities
+          and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
+          and devart_private.offered_again_at(p_task.id, a.id) is null
+    )
+    select jsonb_build_object(
+        'since', p_task.ready_at,
+        'movers', devart_private.movers('agent', coalesce(
+            jsonb_agg(jsonb_build_object('id', h.id, 'name', h.name) order by h.place) filter (
+                where case when devart_private.sees_all() then h.place <= 10
+                           else h.id = devart.my_agent_id() end),
+            '[]')),
+        'why', format(
+            'Queued, but every agent that could claim it is at the limit of running tasks%s. '
+            'An admin can raise the limit in the console''s Settings, or with: '
+            'devart settings set max_tasks_in_hand NUMBER',
+            case when devart_private.sees_all() then format(
+                ' (%s per agent): %s%s', min(h.max_tasks),
+                string_agg(format('%s has %s', h.name, h.tasks), ', ' order by h.place)
+                    filter (where h.place <= 3),
+                case when count(*) > 3 then format(', and %s more', count(*) - 3) end) end))
+    from held_back h
+    having count(*) > 0 and not exists (
+        select from devart_private.able_agents(p_task) a
+        where not a.is_paused and a.id <> all (p_at_limit)
+          and devart_private.offered_again_at(p_task.id, a.id) is null)
 $$;
 
 -- Each of these says it of a task in one state: a sentence, and members of why's answer.
@@ -108,7 +148,10 @@ create or replace function devart_private.why_todo(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_agents jsonb := devart_private.agents_for(p_task);
+    v_at_limit uuid[] := array(select l.id from devart_private.agents_at_limit() l);
+    v_why_at_limit jsonb := case
+        when v_at_limit <> '{}' then devart_private.why_at_limit(p_task, v_at_limit) end;
+    v_agents jsonb := devart_private.agents_for(p_task, v_at_limit);
     -- Null when there are none.
     v_are_paused boolean := (
         select bool_and(a.is_paused) from devart_private.able_agents(p_task) a);
@@ -119,6 +162,9 @@ declare
         cross join lateral devart_private.offered_again_at(p_task.id, a.id) o (at)
         where not a.is_paused);
 begin
+    if v_why_at_limit is not null then
+        return v_why_at_limit;
+    end if;
     return jsonb_build_object(
         'since', p_task.ready_at, 'until', v_again,
         'movers', case when v_are_paused then '[{"kind": "people"}]'

@@ -6912,7 +6912,7 @@ export interface components {
         AgentActivity: {
             /**
              * Format: int32
-             * @description As of the last heartbeat.
+             * @description How many tasks it is running now.
              */
             active_task_count: number;
             /** @description The latest 50 attempts at those tasks in the requested period, in order. */
@@ -8952,7 +8952,7 @@ export interface components {
             items: {
                 /**
                  * Format: int32
-                 * @description As of the last heartbeat.
+                 * @description How many tasks it is running now.
                  */
                 active_task_count: number;
                 /** @description The latest 50 attempts at those tasks in the requested period, in order. */

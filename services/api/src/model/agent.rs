@@ -57,7 +57,7 @@ pub struct AgentActivity {
     pub name: String,
     pub status: AgentStatus,
     pub last_heartbeat_at: Option<Timestamp>,
-    /// As of the last heartbeat.
+    /// How many tasks it is running now.
     pub active_task_count: i32,
     /// Whether this agent is paused individually.
     pub is_paused: bool,

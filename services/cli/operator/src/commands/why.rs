@@ -1,5 +1,6 @@
 //! `devart why`: what a task waits for; without one, which tasks nothing moves on.
 
+mod task_limit;
 mod through_api;
 
 use anyhow::{Context, Result};
@@ -27,7 +28,7 @@ const ERRORS: &str = "
 /// Which task.
 #[derive(Debug, Args)]
 pub struct Why {
-    /// Task ID or its last 8 characters; omit it to list all stuck tasks
+    /// Task ID or its last 8 characters; omit it to list stuck tasks and agents at their task limit
     task: Option<GivenId>,
     #[command(flatten)]
     format: Format,
@@ -67,6 +68,11 @@ pub async fn run(it: &Why) -> Result<()> {
         .print(it.format, &json!({"kind": "stuck", "limit": 100}))
         .await?
     {
+        if !it.format.json
+            && let Some(remote) = Remote::instead_of_database(true)?
+        {
+            task_limit::list_through_api(&remote).await?;
+        }
         return Ok(());
     }
     let mut connection = super::connect().await?;
@@ -75,7 +81,10 @@ pub async fn run(it: &Why) -> Result<()> {
             let task_id = task.resolve(&mut connection, &["task"]).await?;
             tell(&mut connection, task_id, it.format).await?;
         }
-        None => list_stuck(&mut connection).await?,
+        None => {
+            list_stuck(&mut connection).await?;
+            task_limit::list(&mut connection).await?;
+        }
     }
     connection.close().await.context("closing the connection")
 }
