@@ -1,4 +1,4 @@
-import { devartCommand } from "@/lib/format";
+import { devartCommand, formatCount } from "@/lib/format";
 
 const hours = (count: number) => (count === 1 ? "hour" : `${count} hours`);
 
@@ -96,6 +96,11 @@ export const texts = {
   pausedCallout: "Paused by a user",
   deactivatedCallout: "Deactivated",
   deactivatedBody: "This agent cannot claim tasks. Its running tasks were requeued.",
+  atLimitCallout: "At its task limit",
+  atLimitBody: (running: number, limit: number) =>
+    `This agent is running ${formatCount(running)} ${running === 1 ? "task" : "tasks"}, and the limit is ${formatCount(limit)} per agent. It gets no new tasks until it is below the limit.`,
+  changeLimit: "Change max_tasks_in_hand in Settings",
+  askForLimit: "An admin can raise max_tasks_in_hand in Settings.",
   state: "State",
   inHand: "Running tasks",
   registered: "Registered",

@@ -2,6 +2,7 @@ import { Ellipsis } from "lucide-react";
 import { useState } from "react";
 import { apiQuery, useQuery } from "@/api";
 import { Details, type DetailsProps, PageLink, Section, useCommands, useOpen } from "@/app";
+import { useFresh } from "@/live";
 import { texts } from "@/texts/agents";
 import {
   Async,
@@ -26,6 +27,7 @@ import { SandboxTable } from "@/ui/sandbox-table";
 import { AgentKeys } from "./AgentKeys";
 import { Success } from "./AgentMonitoringPanel";
 import { standing } from "./marks";
+import { TaskLimit } from "./TaskLimit";
 import type { AgentActivity, AgentDetail } from "./types";
 import { useAgentActions } from "./use-agent-actions";
 
@@ -38,6 +40,8 @@ export default function AgentDetails({ id }: DetailsProps) {
   const activity = useQuery(
     apiQuery("/api/agents/activity", { query: { agent_id: id, hours: LANE_HOURS } }),
   );
+  // Claims do not change the agent's row.
+  useFresh("tasks", () => void activity.refetch());
   const pause = usePause(id);
   const now = activity.data?.items[0];
   return (
@@ -59,6 +63,7 @@ export default function AgentDetails({ id }: DetailsProps) {
               {texts.deactivatedBody}
             </Callout>
           )}
+          {now && <TaskLimit running={now.active_task_count} />}
           <About agent={agent} activity={now} isPaused={pause !== null} />
           <Budgets id={id} />
           <Section
@@ -161,7 +166,7 @@ function About({ agent, activity, isPaused }: AboutProps) {
       items={[
         [texts.state, <Mark key="state" state={state} label={word} />],
         [texts.seen, <Time key="seen" at={agent.last_heartbeat_at} />],
-        [texts.inHand, <Count key="hand" value={agent.active_task_count} />],
+        [texts.inHand, <Count key="hand" value={(activity ?? agent).active_task_count} />],
         [texts.spentToday, <Money key="cost" usd={activity?.spent_today_usd} />],
         activity && [texts.success, <Success key="success" agent={activity} />],
         agent.capabilities.length > 0 && [
