@@ -5,7 +5,9 @@ use serde_json::{Value, json};
 
 use super::{World, event};
 use crate::support::maintenance::maintain;
-use crate::support::queue::{Claim, complete, end_runs, expire_lease, fail};
+use crate::support::queue::{
+    Claim, claim_batch, complete, complete_batch, create_many, end_runs, expire_lease, fail,
+};
 use crate::support::run_sql;
 
 /// Ways in which a task that an agent has in hand comes to an end, and what its check run says then.
@@ -47,6 +49,21 @@ async fn it_has_a_conclusion_however_its_task_ends() -> Result<()> {
         world.db.maintain().await?;
         assert_eq!(world.checks().await?, [*conclusion], "{end}");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn it_follows_a_task_that_is_claimed_and_completed_in_a_batch() -> Result<()> {
+    let world = World::create().await?;
+    let (db, agent) = (&world.db.owner, &world.agent);
+    create_many(db, 2).await?;
+    world.tell(event(1, "opened", "a", 1)?).await?;
+    create_many(db, 2).await?;
+    let batch = claim_batch(db, agent.id, 5).await?;
+    assert_eq!(batch.len(), 5);
+    assert_eq!(world.checks().await?, ["in_progress"]);
+    complete_batch(db, &batch).await?;
+    assert_eq!(world.checks().await?, ["success"]);
     Ok(())
 }
 

@@ -4,7 +4,9 @@ use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::World;
-use crate::support::queue::{complete, expire_lease, fail};
+use crate::support::queue::{
+    claim_batch, complete, complete_batch, create_many, expire_lease, fail,
+};
 use crate::support::sandboxes::{sandbox, status};
 use crate::support::{run_sql, sqlstate};
 
@@ -55,6 +57,23 @@ async fn the_end_of_a_lease_ends_its_sandbox_in_the_same_transaction() -> Result
         transaction.rollback().await?;
         assert_eq!(status(&world.db.owner, id).await?, "RUNNING");
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_task_that_is_completed_in_a_batch_ends_its_sandbox_and_no_other() -> Result<()> {
+    let mut world = World::create().await?;
+    create_many(&world.db.owner, 4).await?;
+    let mut batch = claim_batch(&world.db.owner, world.agent.id, 4).await?;
+    let mut sandboxes = Vec::new();
+    for claim in &batch[1..3] {
+        world.held = claim.clone();
+        sandboxes.push(world.running().await?);
+    }
+    batch.remove(1);
+    complete_batch(&world.db.owner, &batch).await?;
+    assert_eq!(status(&world.db.owner, sandboxes[0]).await?, "RUNNING");
+    assert_eq!(status(&world.db.owner, sandboxes[1]).await?, "TERMINATING");
     Ok(())
 }
 

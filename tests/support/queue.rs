@@ -110,6 +110,20 @@ pub async fn complete(executor: impl PgExecutor<'_>, claim: &Claim) -> Result<St
         .await
 }
 
+/// Completes claimed tasks in one call; gives the outcome of each.
+pub async fn complete_batch(
+    executor: impl PgExecutor<'_>,
+    claims: &[Claim],
+) -> Result<Vec<String>> {
+    let tasks: Vec<Uuid> = claims.iter().map(|claim| claim.task_id).collect();
+    let leases: Vec<Uuid> = claims.iter().map(|claim| claim.lease_token).collect();
+    sqlx::query_scalar("select outcome from devart.complete_tasks($1, $2)")
+        .bind(tasks)
+        .bind(leases)
+        .fetch_all(executor)
+        .await
+}
+
 /// Reports a failed attempt; gives the new status and when it will be tried again.
 pub async fn fail(
     executor: impl PgExecutor<'_>,

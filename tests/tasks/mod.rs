@@ -1,6 +1,7 @@
 //! Tasks: claims, leases, dependencies, stops and retention.
 
 mod backlog;
+mod batches;
 mod claim_order;
 mod claim_race;
 mod claim_recall;

@@ -10,9 +10,9 @@ use pgrx::direct_function_call;
 use pgrx::memcxt::PgMemoryContexts;
 use pgrx::prelude::*;
 
-use crate::pg::{columns, partition};
+use crate::pg::{columns, partition, relations};
 
-/// Names a table.
+/// Names a table, or a sequence.
 pub struct Table {
     pub schema: &'static CStr,
     pub name: &'static CStr,
@@ -27,13 +27,12 @@ impl Table {
         // SAFETY: the tables are open, under locks that are kept until the transaction ends, while the
         // rest lives. After an error the end of the transaction frees everything.
         unsafe {
-            let namespace = pg_sys::get_namespace_oid(self.schema.as_ptr(), false);
-            let oid = pg_sys::get_relname_relid(self.name.as_ptr(), namespace);
+            let oid = relations::oid(self.schema, self.name);
             let whole = pg_sys::table_open(oid, pg_sys::RowExclusiveLock as i32);
             let table = self.part_at(whole, moment);
             let mut target = Target::open(table);
             for item in items {
-                target.append(namespace, |row| fill(item, row));
+                target.append(|row| fill(item, row));
             }
             target.close();
             if table != whole {
@@ -126,7 +125,7 @@ impl Target {
     }
 
     /// What the row takes in memory is free again after it.
-    unsafe fn append(&mut self, namespace: pg_sys::Oid, fill: impl FnOnce(&mut NewValues)) {
+    unsafe fn append(&mut self, fill: impl FnOnce(&mut NewValues)) {
         // SAFETY: all is open, see `Table::append`. The memory outlives the row, which the table and
         // its triggers copy.
         unsafe {
@@ -134,7 +133,7 @@ impl Target {
             let memory = (*context).ecxt_per_tuple_memory;
             pg_sys::ExecClearTuple(self.slot);
             PgMemoryContexts::For(memory).switch_to(|_| {
-                let mut values = NewValues::empty(self.slot, namespace);
+                let mut values = NewValues::empty(self.slot);
                 fill(&mut values);
                 self.fill_defaults(&mut values, context);
             });
@@ -210,13 +209,12 @@ unsafe fn defaults_of(descriptor: pg_sys::TupleDesc) -> Vec<Default> {
 /// The values of a row that is appended. What is not set gets its default, or is null.
 pub struct NewValues {
     slot: *mut pg_sys::TupleTableSlot,
-    namespace: pg_sys::Oid,
     /// The numbers of the columns that were set, also to null.
     named: Vec<i32>,
 }
 
 impl NewValues {
-    unsafe fn empty(slot: *mut pg_sys::TupleTableSlot, namespace: pg_sys::Oid) -> Self {
+    unsafe fn empty(slot: *mut pg_sys::TupleTableSlot) -> Self {
         // SAFETY: the slot has as many values as its descriptor has columns.
         unsafe {
             let columns = (*(*slot).tts_tupleDescriptor).natts as usize;
@@ -224,8 +222,7 @@ impl NewValues {
         }
         NewValues {
             slot,
-            namespace,
-            named: Vec::new(),
+            named: Vec::with_capacity(16),
         }
     }
 
@@ -238,13 +235,12 @@ impl NewValues {
         }
     }
 
-    /// Takes the next number of a sequence in the table's schema.
-    pub fn set_next(&mut self, column: &'static CStr, sequence: &CStr) {
-        // SAFETY: looks a sequence up and advances it; nextval refuses what is none.
-        let next: Option<i64> = unsafe {
-            let sequence = pg_sys::get_relname_relid(sequence.as_ptr(), self.namespace);
-            direct_function_call(pg_sys::nextval_oid, &[sequence.into_datum()])
-        };
+    /// Takes the next number of a sequence.
+    pub fn set_next(&mut self, column: &'static CStr, sequence: &Table) {
+        let sequence = relations::oid(sequence.schema, sequence.name);
+        // SAFETY: advances a sequence; nextval refuses what is none.
+        let next: Option<i64> =
+            unsafe { direct_function_call(pg_sys::nextval_oid, &[sequence.into_datum()]) };
         self.set(column, next);
     }
 

@@ -58,6 +58,12 @@ pub fn get_by<T: 'static>(index: &Index, name: &'static str, read: impl FnOnce()
     value
 }
 
+/// How often the session was told that a relation has changed.
+pub fn changes() -> u64 {
+    listen();
+    FORGOTTEN.get()
+}
+
 fn listen() {
     if !LISTENS.replace(true) {
         // SAFETY: the callback is a plain function, as long as the library is loaded, which is for

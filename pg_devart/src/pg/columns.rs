@@ -17,10 +17,13 @@ struct Known {
     number: i32,
 }
 
+const BUCKETS: usize = 61;
+
 thread_local! {
-    /// Few enough to go through. Comparing a name with those of thirty columns costs more than
+    /// By the address of the name. Comparing a name with those of forty columns costs more than
     /// reading the value.
-    static KNOWN: RefCell<Vec<Known>> = const { RefCell::new(Vec::new()) };
+    static KNOWN: RefCell<[Vec<Known>; BUCKETS]> =
+        const { RefCell::new([const { Vec::new() }; BUCKETS]) };
 }
 
 /// The number of a column, from 1 on, whose values are those of `T`.
@@ -37,8 +40,9 @@ pub unsafe fn number<T: IntoDatum>(descriptor: pg_sys::TupleDesc, column: &'stat
         let is_this = |one: &&Known| {
             one.row_type == row_type && one.column == column.as_ptr() && one.wanted == wanted
         };
+        let bucket = column.as_ptr().addr() % BUCKETS;
         let known = KNOWN.with_borrow(|known| {
-            let one = known.iter().find(is_this);
+            let one = known[bucket].iter().find(is_this);
             one.map(|one| (one.number, one.found))
         });
         // The column may have been dropped, and another made in its name, or its type changed.
@@ -54,8 +58,8 @@ pub unsafe fn number<T: IntoDatum>(descriptor: pg_sys::TupleDesc, column: &'stat
         let found = (*attribute(descriptor, number)).atttypid;
         refuse_unless_fits(row_type, column, wanted, found);
         KNOWN.with_borrow_mut(|known| {
-            known.retain(|one| !is_this(&one));
-            known.push(Known {
+            known[bucket].retain(|one| !is_this(&one));
+            known[bucket].push(Known {
                 row_type,
                 column: column.as_ptr(),
                 wanted,

@@ -6,10 +6,17 @@
 
 use std::ffi::CStr;
 
+use pgrx::datum::Uuid;
 use pgrx::prelude::*;
 
+use crate::pg::memo::Memo;
 use crate::pg::spi::Session;
-use crate::pg::{columns, snapshot, usable};
+use crate::pg::{columns, relations, snapshot, usable};
+
+thread_local! {
+    /// The functions that compare, by operator family, type and strategy.
+    static COMPARISONS: Memo<(pg_sys::Oid, pg_sys::Oid, u32), pg_sys::Oid> = const { Memo::new() };
+}
 
 /// What an index column must be. One for each column of the index, from the first, none left out.
 pub struct Key {
@@ -87,6 +94,25 @@ impl Index {
         self.first(session, keys, |_| ()).is_some()
     }
 
+    /// Those of the ids that a row has in `column`, the first of the index; in order. Each probe
+    /// skips the ids up to the row that it finds, so ids without rows mostly take one together.
+    pub fn having(&self, session: &Session, column: &'static CStr, ids: &[Uuid]) -> Vec<Uuid> {
+        let mut ids = ids.to_vec();
+        ids.sort_unstable();
+        self.scan(session, Purpose::Read, 1, |scan| {
+            let (mut rest, mut had) = (ids.as_slice(), Vec::new());
+            while let Some(first) = rest.first() {
+                scan.seek(&[Key::at_least(*first)]);
+                let Some(found) = scan.next() else { break };
+                let id: Uuid = found.required(column);
+                let (passed, behind) = rest.split_at(rest.partition_point(|it| *it <= id));
+                had.extend(passed.last().filter(|last| **last == id));
+                rest = behind;
+            }
+            had
+        })
+    }
+
     /// Whether there are by now other rows under the keys than this transaction sees. Without cost
     /// where each statement sees what there is.
     pub fn differs_by_now<const N: usize>(
@@ -117,7 +143,7 @@ impl Index {
             scan.seek(keys);
             let mut places = Vec::new();
             while let Some(found) = scan.next() {
-                places.push(found.place());
+                places.push(pgrx::itemptr::item_pointer_get_both(found.place()));
             }
             places
         })
@@ -205,29 +231,16 @@ impl Index {
 
     /// Whether there is such a table. An older devart may not have it yet.
     pub fn has_table(&self) -> bool {
-        self.find(self.table) != pg_sys::InvalidOid
+        relations::find(self.schema, self.table).is_some()
     }
 
     /// Whether there is such an index, as there may not be in an older devart.
     pub fn exists(&self) -> bool {
-        self.find(self.name) != pg_sys::InvalidOid
+        relations::find(self.schema, self.name).is_some()
     }
 
-    fn find(&self, relation: &CStr) -> pg_sys::Oid {
-        // SAFETY: look-ups in the catalog's caches.
-        unsafe {
-            let namespace = pg_sys::get_namespace_oid(self.schema.as_ptr(), false);
-            pg_sys::get_relname_relid(relation.as_ptr(), namespace)
-        }
-    }
-
-    fn oid_of(&self, relation: &CStr) -> pg_sys::Oid {
-        let oid = self.find(relation);
-        if oid == pg_sys::InvalidOid {
-            let message = format!("relation {relation:?} does not exist in {:?}", self.schema);
-            ereport!(ERROR, PgSqlErrorCode::ERRCODE_UNDEFINED_TABLE, message);
-        }
-        oid
+    fn oid_of(&self, relation: &'static CStr) -> pg_sys::Oid {
+        relations::oid(self.schema, relation)
     }
 }
 
@@ -268,6 +281,8 @@ pub struct Scan {
     index: pg_sys::Relation,
     descriptor: pg_sys::IndexScanDesc,
     found: *mut pg_sys::TupleTableSlot,
+    /// The next row is the one that was found last.
+    repeats: bool,
 }
 
 /// What became of an attempt to lock a row.
@@ -294,6 +309,7 @@ impl Scan {
                 index,
                 descriptor: begin_scan(table, index, snapshot, keys as i32),
                 found: pg_sys::table_slot_create(table, std::ptr::null_mut()),
+                repeats: false,
             }
         }
     }
@@ -314,6 +330,7 @@ impl Scan {
             .map(|(column, key)| self.scan_key(column, key))
             .collect();
         let no_orders = std::ptr::null_mut();
+        self.repeats = false;
         // SAFETY: the scan began with room for these keys, and copies them.
         unsafe {
             let count = (*self.descriptor).numberOfKeys;
@@ -329,10 +346,19 @@ impl Scan {
             let family = *(*self.index).rd_opfamily.add(column);
             let kind = *(*self.index).rd_opcintype.add(column);
             let collation = *(*self.index).rd_indcollation.add(column);
-            let operator = pg_sys::get_opfamily_member(family, kind, kind, key.strategy as i16);
-            if !key.fits(kind) || operator == pg_sys::InvalidOid {
-                usable::refuse(self.index, "compares another type in one of its columns");
+            let refuse =
+                || usable::refuse(self.index, "compares another type in one of its columns");
+            if !key.fits(kind) {
+                refuse();
             }
+            let look_up = || {
+                let operator = pg_sys::get_opfamily_member(family, kind, kind, key.strategy as i16);
+                if operator == pg_sys::InvalidOid {
+                    refuse();
+                }
+                pg_sys::get_opcode(operator)
+            };
+            let compare = COMPARISONS.with(|all| all.get_or((family, kind, key.strategy), look_up));
             let mut scan_key = pg_sys::ScanKeyData::default();
             pg_sys::ScanKeyEntryInitialize(
                 &mut scan_key,
@@ -341,7 +367,7 @@ impl Scan {
                 key.strategy as u16,
                 pg_sys::InvalidOid,
                 collation,
-                pg_sys::get_opcode(operator),
+                compare,
                 key.value,
             );
             scan_key
@@ -356,6 +382,9 @@ impl Scan {
 
     /// The next row that the snapshot sees.
     pub fn next(&mut self) -> Option<Found<'_>> {
+        if std::mem::take(&mut self.repeats) {
+            return Some(Found { scan: self });
+        }
         // SAFETY: the scan is open, and the slot belongs to its table.
         let found = unsafe {
             pg_sys::index_getnext_slot(
@@ -392,18 +421,21 @@ pub struct Found<'s> {
 }
 
 impl Found<'_> {
+    /// Has the scan give this row once more. Seeking it would read its index page again.
+    pub fn put_back(self) {
+        self.scan.repeats = true;
+    }
+
     /// The value of a column, `None` for SQL null. Raises 42804 for a column of another type.
     pub fn get<T: FromDatum + IntoDatum>(&self, column: &'static CStr) -> Option<T> {
         // SAFETY: the slot holds a row of the table.
         unsafe { columns::get(self.scan.found, column) }
     }
 
-    /// Where the row is: block and offset.
-    fn place(&self) -> (u32, u16) {
+    /// Where the row is: its `ctid`. That stays the same while the row is locked and not changed.
+    pub fn place(&self) -> pg_sys::ItemPointerData {
         // SAFETY: the slot holds a row of the table.
-        let place = unsafe { (*self.scan.found).tts_tid };
-        let block = u32::from(place.ip_blkid.bi_hi) << 16 | u32::from(place.ip_blkid.bi_lo);
-        (block, place.ip_posid)
+        unsafe { (*self.scan.found).tts_tid }
     }
 
     /// The enumerated type of a column.

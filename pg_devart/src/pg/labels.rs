@@ -1,13 +1,33 @@
 //! Labels of enumerated types. A value of such a type is the OID of its label.
 
-use std::ffi::CStr;
+use std::ffi::{CStr, c_char};
+use std::fmt::Display;
+use std::rc::Rc;
+use std::str::FromStr;
 
 use pgrx::datum::{Datum, UnboxDatum};
 use pgrx::enum_helper::lookup_enum_by_oid;
 use pgrx::prelude::*;
 
+use crate::pg::memo::Memo;
+
+// No label can be dropped, and those of devart's types are never renamed.
+thread_local! {
+    /// By type, and by the address of the label.
+    static OIDS: Memo<(pg_sys::Oid, *const c_char), pg_sys::Oid> = const { Memo::new() };
+    static NAMES: Memo<pg_sys::Oid, Rc<str>> = const { Memo::new() };
+}
+
 /// The value for a label of the type `enumeration`.
-pub fn oid(enumeration: pg_sys::Oid, label: &CStr) -> pg_sys::Oid {
+pub fn oid(enumeration: pg_sys::Oid, label: &'static CStr) -> pg_sys::Oid {
+    OIDS.with(|oids| {
+        oids.get_or((enumeration, label.as_ptr()), || {
+            look_up(enumeration, label)
+        })
+    })
+}
+
+fn look_up(enumeration: pg_sys::Oid, label: &CStr) -> pg_sys::Oid {
     // SAFETY: a look-up in the catalog's cache, whose entry is released after use.
     unsafe {
         let entry = pg_sys::SearchSysCache2(
@@ -30,6 +50,12 @@ impl Label {
     /// The label itself.
     pub fn name(self) -> String {
         lookup_enum_by_oid(self.0).0
+    }
+
+    /// What stands for the label in Rust.
+    pub fn parse<T: FromStr<Err: Display>>(self) -> T {
+        let name = NAMES.with(|names| names.get_or(self.0, || self.name().into()));
+        name.parse().unwrap_or_else(|error| panic!("{error}"))
     }
 }
 

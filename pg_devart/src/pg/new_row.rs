@@ -11,6 +11,8 @@ use crate::pg::{columns, labels};
 /// Gives the row as it came; changes take effect together, in [`NewRow::finish`].
 pub struct NewRow {
     tuple: pg_sys::HeapTuple,
+    /// The same row. A slot is taken apart once, a tuple for each value that is read.
+    slot: *mut pg_sys::TupleTableSlot,
     descriptor: pg_sys::TupleDesc,
     owner: pg_sys::Oid,
     changed: Vec<i32>,
@@ -35,21 +37,27 @@ impl NewRow {
     /// The row that is inserted, or the one that an update makes, in a trigger for each row.
     pub fn of(trigger: &PgTrigger) -> Self {
         let data = trigger.trigger_data();
-        let tuple = match trigger.op() {
-            Ok(PgTriggerOperation::Update) => data.tg_newtuple,
-            _ => data.tg_trigtuple,
-        };
-        NewRow::on(tuple, data)
+        match trigger.op() {
+            Ok(PgTriggerOperation::Update) => NewRow::on(data.tg_newtuple, data.tg_newslot, data),
+            _ => NewRow::on(data.tg_trigtuple, data.tg_trigslot, data),
+        }
     }
 
     /// The row that an update replaces, to be read only.
     pub fn replaced(trigger: &PgTrigger) -> Self {
         let data = trigger.trigger_data();
-        NewRow::on(data.tg_trigtuple, data)
+        NewRow::on(data.tg_trigtuple, data.tg_trigslot, data)
     }
 
-    fn on(tuple: pg_sys::HeapTuple, data: &pg_sys::TriggerData) -> Self {
-        assert!(!tuple.is_null(), "not a trigger for each row");
+    fn on(
+        tuple: pg_sys::HeapTuple,
+        slot: *mut pg_sys::TupleTableSlot,
+        data: &pg_sys::TriggerData,
+    ) -> Self {
+        assert!(
+            !tuple.is_null() && !slot.is_null(),
+            "not a trigger for each row"
+        );
         // SAFETY: while the trigger runs, its table is open.
         let (descriptor, owner) = unsafe {
             let table = &*data.tg_relation;
@@ -57,6 +65,7 @@ impl NewRow {
         };
         NewRow {
             tuple,
+            slot,
             descriptor,
             owner,
             changed: Vec::new(),
@@ -91,9 +100,9 @@ impl NewRow {
 
     fn value<T: FromDatum>(&self, number: i32) -> Option<T> {
         let mut is_null = false;
-        // SAFETY: the tuple belongs to the descriptor; both live while the trigger runs.
+        // SAFETY: the slot has the columns of the descriptor; both live while the trigger runs.
         unsafe {
-            let datum = pg_sys::SPI_getbinval(self.tuple, self.descriptor, number, &mut is_null);
+            let datum = pg_sys::slot_getattr(self.slot, number, &mut is_null);
             T::from_datum(datum, is_null)
         }
     }
@@ -104,7 +113,7 @@ impl NewRow {
             .unwrap_or_else(|| panic!("{column:?} is null"))
     }
 
-    fn label_oid(&self, column: &'static CStr, label: &CStr) -> pg_sys::Oid {
+    fn label_oid(&self, column: &'static CStr, label: &'static CStr) -> pg_sys::Oid {
         // SAFETY: the descriptor lives while the trigger runs.
         let enumeration = unsafe { columns::enumeration_of(self.descriptor, column) };
         labels::oid(enumeration, label)
@@ -123,7 +132,7 @@ impl NewRow {
     }
 
     /// Sets a column of an enumerated type.
-    pub fn set_label(&mut self, column: &'static CStr, label: &CStr) {
+    pub fn set_label(&mut self, column: &'static CStr, label: &'static CStr) {
         self.set(column, self.label_oid(column, label));
     }
 

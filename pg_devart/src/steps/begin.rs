@@ -144,8 +144,8 @@ impl Step<'_> {
 
     fn known(&self) -> Option<Known> {
         self.first(|found| Known {
-            effect: named(found.required(c"effect")),
-            status: named(found.required(c"status")),
+            effect: found.required::<Label>(c"effect").parse(),
+            status: found.required::<Label>(c"status").parse(),
             attempt: found.required(c"attempt"),
         })
     }
@@ -187,7 +187,7 @@ impl Step<'_> {
     fn inherit_trust(&self, attempt: i32) {
         let repository: Option<Option<String>> = self
             .first(|found| {
-                let trust: TaskTrust = named(found.required(c"trust"));
+                let trust: TaskTrust = found.required::<Label>(c"trust").parse();
                 let is_news = found.required::<i32>(c"attempt") != attempt;
                 (is_news && trust == TaskTrust::External).then(|| found.get(c"repository"))
             })
@@ -232,11 +232,6 @@ impl Step<'_> {
 fn cost_of(found: &Found) -> Option<AnyNumeric> {
     let cost: Option<AnyNumeric> = found.get(c"cost_usd");
     cost.as_ref().and_then(usd::amount).map(usd::datum)
-}
-
-fn named<T: std::str::FromStr<Err: std::fmt::Display>>(label: Label) -> T {
-    let name = label.name();
-    name.parse().unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn check_key(key: String) -> Result<String, Error> {

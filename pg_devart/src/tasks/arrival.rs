@@ -246,7 +246,7 @@ fn lane_of(required: Vec<String>) -> (Vec<String>, i32) {
 /// Where a new task waits. One that is made to wait for people needs them from then on. One that is
 /// made BLOCKED gets what it depends on in the same transaction.
 fn set_status(trigger: &PgTrigger, row: &mut NewRow) {
-    let status = row.get::<Label>(c"status").map(named);
+    let status = row.get::<Label>(c"status").map(Label::parse);
     if status == Some(TaskStatus::AwaitingApproval) {
         row.set(c"needs_approval", true);
     }
@@ -276,12 +276,7 @@ fn waits_for_a_worker(status: TaskStatus) -> bool {
 }
 
 fn status_of(row: &NewRow) -> TaskStatus {
-    named(row.required(c"status"))
-}
-
-fn named(label: Label) -> TaskStatus {
-    let name = label.name();
-    name.parse().unwrap_or_else(|error| panic!("{error}"))
+    row.required::<Label>(c"status").parse()
 }
 
 fn set_creator(row: &mut NewRow) {

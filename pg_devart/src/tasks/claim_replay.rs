@@ -6,6 +6,7 @@
 use pgrx::datum::Uuid;
 
 use super::claimed::{Claimed, ClaimedTask, claimed_columns};
+use super::trust;
 use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 
@@ -41,5 +42,6 @@ pub fn replay(session: &Session, agent_id: Uuid, key: Option<Uuid>) -> Vec<Claim
 fn read(session: &Session, row: &Row) -> ClaimedTask {
     let mut columns = RowReader::of(row);
     let claimed = Claimed::read(&mut columns);
-    claimed.handed_out(session, columns.optional())
+    let trust = trust::of(session, claimed.task_id);
+    claimed.handed_out(trust, columns.optional())
 }

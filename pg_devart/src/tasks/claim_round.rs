@@ -7,6 +7,7 @@ use devart_core::claim_round::{Start, Tally};
 use devart_core::cursor::{Position, Queue};
 use pgrx::datum::Uuid;
 
+use super::batch;
 use super::claimed::{Claimed, ClaimedTask, claimed_columns};
 use super::queue::{self, Picked, Search};
 use super::set_aside::{self, Handed};
@@ -24,7 +25,7 @@ statement!(
 statement!(
     CLAIM,
     concat!(include_str!("claim.sql"), claimed_columns!()),
-    [UUIDARRAYOID, UUIDOID, FLOAT8OID, UUIDOID]
+    [TIDARRAYOID, UUIDOID, FLOAT8OID, UUIDOID]
 );
 
 /// What a claim asks for.
@@ -105,12 +106,16 @@ impl<'a> Round<'a> {
         let turns: HashMap<Uuid, usize> = picks.iter().map(|pick| pick.task_id).zip(0..).collect();
         CLAIM.with(|statement| {
             let arguments = [
-                turns.keys().copied().collect::<Vec<_>>().into(),
+                picks
+                    .iter()
+                    .map(|pick| pick.place)
+                    .collect::<Vec<_>>()
+                    .into(),
                 worker.agent_id.into(),
                 worker.lease_seconds.into(),
                 self.wanted.claim_key.into(),
             ];
-            let rows = statement.rows(session, &arguments);
+            let rows = batch::gather(session, picks.len(), || statement.rows(session, &arguments));
             // An update gives rows as it finds them.
             let mut by_turn: Vec<(usize, Claimed)> = rows
                 .iter()
@@ -132,7 +137,7 @@ impl<'a> Round<'a> {
         }
         self.count(&task, &handed);
         if let Handed::Out(hold_id) = handed {
-            self.claimed.push(task.handed_out(session, hold_id));
+            self.claimed.push(task.handed_out(pick.trust, hold_id));
         }
     }
 

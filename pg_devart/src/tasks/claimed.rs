@@ -1,13 +1,12 @@
 //! A claimed task: what a worker learns about it.
 
+use devart_core::status::TaskTrust;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::prelude::*;
 
-use super::trust;
 use super::worker::Worker;
 use crate::lease_token;
 use crate::pg::raw_json::RawJsonb;
-use crate::pg::spi::Session;
 use crate::row_reader::RowReader;
 use crate::stops::Work;
 
@@ -88,8 +87,7 @@ impl Claimed {
     }
 
     /// What the worker is told. `hold_id`: under which its money is set aside, if it costs any.
-    pub fn handed_out(self, session: &Session, hold_id: Option<Uuid>) -> ClaimedTask {
-        let trust = trust::of(session, self.task_id);
+    pub fn handed_out(self, trust: TaskTrust, hold_id: Option<Uuid>) -> ClaimedTask {
         (
             self.task_id,
             self.title,

@@ -8,6 +8,7 @@ use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
+use super::batch;
 use super::dependents;
 use super::lease_refusal;
 use super::outcome::{self, changes_leased_task, outcome_columns};
@@ -16,6 +17,7 @@ use super::trust;
 use crate::caller;
 use crate::error::{Error, given};
 use crate::json;
+use crate::lease_token;
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, Session, statement};
 
@@ -74,7 +76,7 @@ changes_leased_task! {
                     session,
                     &[
                         task_id.into(),
-                        lease_token.into(),
+                        lease_token::seal(lease_token).into(),
                         result.into(),
                         agent.into(),
                     ],
@@ -121,15 +123,18 @@ fn complete_tasks(
     let agent = caller.on_each(&task_ids)?;
     let done: HashSet<Uuid> = spi::connect(|session| {
         lock(session, &finished, &lease_tokens, agent);
+        let sealed: Vec<Uuid> = lease_tokens.into_iter().map(lease_token::seal).collect();
         trust::writing(session, caller, &finished, || {
             COMPLETE_MANY.with(|statement| {
                 let arguments = [
                     finished.clone().into(),
-                    lease_tokens.into(),
+                    sealed.into(),
                     results.into(),
                     agent.into(),
                 ];
-                let rows = statement.rows(session, &arguments);
+                let rows = batch::gather(session, finished.len(), || {
+                    statement.rows(session, &arguments)
+                });
                 rows.iter().map(|row| row.required(1)).collect()
             })
         })

@@ -1,24 +1,72 @@
 //! What depends on a task, asked of the index: most tasks have nothing that does.
 
+use std::thread::LocalKey;
+
 use pgrx::datum::Uuid;
 
 use crate::pg::index::{Index, Key, Purpose};
-use crate::pg::spi::Session;
+use crate::pg::snapshot;
+use crate::pg::spi::{Session, Statement, statement};
 
-pub const DEPENDENTS: Index = Index {
+const DEPENDENTS: Index = Index {
     schema: c"devart",
     table: c"task_dependencies",
     name: c"task_dependencies_depends_on_idx",
 };
 
+statement!(
+    UNBLOCK,
+    "select devart_private.unblock_dependents($1)",
+    [UUIDOID]
+);
+statement!(
+    BLOCK,
+    "select devart_private.block_dependents($1)",
+    [UUIDOID]
+);
+statement!(
+    CANCEL,
+    "select devart_private.cancel_dependents($1)",
+    [UUIDOID]
+);
+
+/// The task has ended well.
+pub fn unblock(session: &Session, task_id: Uuid) {
+    if_any(session, task_id, &UNBLOCK);
+}
+
+/// The same of each of these, in a transaction whose statements see what there is.
+pub fn unblock_of_each(session: &Session, task_ids: &[Uuid]) {
+    for task_id in DEPENDENTS.having(session, c"depends_on", task_ids) {
+        unblock(session, task_id);
+    }
+}
+
+/// The task had ended well, and is waited for again.
+pub fn block(session: &Session, task_id: Uuid) {
+    if_any(session, task_id, &BLOCK);
+}
+
+/// The task is cancelled.
+pub fn cancel(session: &Session, task_id: Uuid) {
+    if_any(session, task_id, &CANCEL);
+}
+
+fn if_any(session: &Session, task_id: Uuid, action: &'static LocalKey<Statement>) {
+    // What was made to depend on the task since this transaction began would wait for ever.
+    if DEPENDENTS.differs_by_now(session, || [Key::equals(task_id)]) {
+        snapshot::refuse("could not serialize access due to a new dependency");
+    }
+    if DEPENDENTS.any(session, &[Key::equals(task_id)]) {
+        action.with(|statement| statement.rows(session, &[task_id.into()]));
+    }
+}
+
 /// Whether anything depends on any of these tasks.
 pub fn of_any(session: &Session, task_ids: &[Uuid]) -> bool {
-    DEPENDENTS.scan(session, Purpose::Read, 1, |scan| {
-        task_ids.iter().any(|task_id| {
-            scan.seek(&[Key::equals(*task_id)]);
-            scan.next().is_some()
-        })
-    })
+    !DEPENDENTS
+        .having(session, c"depends_on", task_ids)
+        .is_empty()
 }
 
 /// Whether anything depends on this task that is older than it.

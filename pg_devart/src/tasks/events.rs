@@ -13,7 +13,10 @@ const TASK_EVENTS: Table = Table {
     name: c"task_events",
 };
 /// The sequence of the identity column.
-const IDS: &std::ffi::CStr = c"task_events_id_seq";
+const IDS: Table = Table {
+    schema: c"devart",
+    name: c"task_events_id_seq",
+};
 
 /// A change of a task's status, now and by the caller.
 pub struct Event {
@@ -32,7 +35,7 @@ pub fn append(events: &[Event]) {
     let now_us = clock::now_us();
     TASK_EVENTS.append(now_us, events, |event, row| {
         row.set(c"task_id", event.task_id);
-        row.set_next(c"id", IDS);
+        row.set_next(c"id", &IDS);
         row.set(c"from_status", event.from);
         row.set(c"to_status", event.to);
         row.set(c"actor", actor.as_str());

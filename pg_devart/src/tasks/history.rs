@@ -13,15 +13,12 @@ use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-use super::dependents::DEPENDENTS;
 use super::events::{self, Event};
-use super::{next_mover, reports, runs, sandboxes, trust, waits};
+use super::{batch, dependents, next_mover, reports, runs, sandboxes, trust, waits};
 use crate::by_hand;
 use crate::money::retried;
-use crate::pg::index::Key;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
-use crate::pg::snapshot;
 use crate::pg::spi::{self, Session, statement};
 use crate::pg::transition;
 use crate::{settings, wake};
@@ -54,16 +51,6 @@ statement!(
     [UUIDOID]
 );
 statement!(
-    UNBLOCK,
-    "select devart_private.unblock_dependents($1)",
-    [UUIDOID]
-);
-statement!(
-    BLOCK,
-    "select devart_private.block_dependents($1)",
-    [UUIDOID]
-);
-statement!(
     END_HOLDS,
     "select devart_private.end_holds_of_task($1)",
     [UUIDOID]
@@ -76,11 +63,6 @@ statement!(
 statement!(
     REOPEN_TOTAL,
     "insert into devart_private.retried_tasks (task_id) values ($1)",
-    [UUIDOID]
-);
-statement!(
-    CANCEL,
-    "select devart_private.cancel_dependents($1)",
     [UUIDOID]
 );
 statement!(
@@ -105,26 +87,17 @@ mod devart_private {
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
         by_hand::check(trigger);
         let (old, new) = (NewRow::replaced(trigger), NewRow::of(trigger));
-        let (from, to): (Label, Label) = (old.required(c"status"), new.required(c"status"));
-        let status = status_of(to);
+        let status_of = |row: &NewRow| row.required::<Label>(c"status").parse();
+        let (from, to): (TaskStatus, TaskStatus) = (status_of(&old), status_of(&new));
         let lease = || new.get(c"lease_token").zip(new.get(c"lease_expires_at"));
         let was_left = || spi::connect(|session| waits::any(session, new.required(c"id")));
-        next_mover::require(status, lease, || new.get(c"run_at"), was_left);
-        if from != to {
+        next_mover::require(to, lease, || new.get(c"run_at"), was_left);
+        if batch::takes(&new, from, to) {
+            batch::add(event_of(&old, &new, to));
+        } else if from != to {
             // As the owner: whoever may change a task need not have a right on all that follows.
             spi::as_owner(trigger, || {
-                spi::connect(|session| {
-                    record(&old, &new);
-                    let (from, to) = (status_of(from), status);
-                    if from == TaskStatus::InProgress {
-                        trust::remember(session, &old, to);
-                        sandboxes::end(session, new.required(c"id"));
-                    }
-                    let has_service = new.get::<Uuid>(c"service_id").is_some();
-                    let consequences = consequences(from, to, has_service);
-                    apply(session, &new, &consequences, (from, to));
-                    reports::tell(session, &new);
-                });
+                spi::connect(|session| follow_up(session, &old, &new, (from, to)));
             });
         }
         Ok(None)
@@ -160,7 +133,7 @@ fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>) {
         }
         let status: Label = row.required(c"status");
         let lease = || row.get(c"lease_token").zip(row.get(c"lease_expires_at"));
-        next_mover::require(status_of(status), lease, || row.get(c"run_at"), || false);
+        next_mover::require(status.parse(), lease, || row.get(c"run_at"), || false);
         Event {
             task_id: row.required(c"id"),
             from: None,
@@ -185,7 +158,7 @@ fn begin_lines(session: &Session, children: Vec<Uuid>) {
 fn follow_up_on_new(session: &Session, trigger: &PgTrigger, tasks: &[Event]) {
     let mut any_to_do = false;
     for task in tasks {
-        match status_of(Label(task.to)) {
+        match Label(task.to).parse() {
             TaskStatus::Todo => any_to_do = true,
             TaskStatus::AwaitingApproval => request_approval(session, task.task_id),
             _ => (),
@@ -208,21 +181,39 @@ fn request_approval(session: &Session, task_id: Uuid) {
     REQUEST_APPROVAL.with(|statement| statement.rows(session, &[task_id.into()]).len());
 }
 
-fn record(old: &NewRow, new: &NewRow) {
+/// Of the plain tasks of a batch, `batch.rs` does the same.
+fn follow_up(session: &Session, old: &NewRow, new: &NewRow, (from, to): (TaskStatus, TaskStatus)) {
+    events::append(&[event_of(old, new, to)]);
+    if from == TaskStatus::InProgress {
+        trust::remember(session, old, to);
+        sandboxes::end(session, new.required(c"id"));
+    }
+    let has_service = new.get::<Uuid>(c"service_id").is_some();
+    apply(
+        session,
+        new,
+        &consequences(from, to, has_service),
+        (from, to),
+    );
+    reports::tell(session, new);
+}
+
+fn event_of(old: &NewRow, new: &NewRow, to: TaskStatus) -> Event {
     let new_error: Option<String> = new.get(c"last_error");
     // An attempt that fails like the one before it has its error recorded too.
-    let has_failed = new.required::<i32>(c"retry_count") > old.required::<i32>(c"retry_count")
-        || new.required::<Label>(c"status").name() == TaskStatus::Failed.as_str();
-    let event = Event {
+    let has_failed = || {
+        new.required::<i32>(c"retry_count") > old.required::<i32>(c"retry_count")
+            || to == TaskStatus::Failed
+    };
+    Event {
         task_id: new.required(c"id"),
         from: Some(old.required::<Label>(c"status").0),
         to: new.required::<Label>(c"status").0,
         agent_id: new.get(c"agent_id").or_else(|| old.get(c"agent_id")),
         attempt: new.required(c"attempt"),
         error: new_error
-            .filter(|error| has_failed || old.get(c"last_error").as_ref() != Some(error)),
-    };
-    events::append(&[event]);
+            .filter(|error| has_failed() || old.get(c"last_error").as_ref() != Some(error)),
+    }
 }
 
 fn apply(
@@ -239,11 +230,11 @@ fn apply(
         send(session, message, task_id);
     }
     if consequences.blocks_dependents {
-        if_has_dependents(session, task_id, &BLOCK);
+        dependents::block(session, task_id);
     }
     match consequences.dependents {
-        Some(Dependents::Unblock) => if_has_dependents(session, task_id, &UNBLOCK),
-        Some(Dependents::Cancel) => if_has_dependents(session, task_id, &CANCEL),
+        Some(Dependents::Unblock) => dependents::unblock(session, task_id),
+        Some(Dependents::Cancel) => dependents::cancel(session, task_id),
         None => (),
     }
     // Before money: whoever ends a run has it locked, and frees the money of its tasks.
@@ -288,23 +279,4 @@ fn send(session: &Session, message: Message, task_id: Uuid) {
         let arguments = [message.as_str().into(), task_id.into()];
         SEND.with(|statement| statement.rows(session, &arguments));
     }
-}
-
-fn if_has_dependents(
-    session: &Session,
-    task_id: Uuid,
-    action: &'static std::thread::LocalKey<spi::Statement>,
-) {
-    // What was made to depend on the task since this transaction began would wait for ever.
-    if DEPENDENTS.differs_by_now(session, || [Key::equals(task_id)]) {
-        snapshot::refuse("could not serialize access due to a new dependency");
-    }
-    if DEPENDENTS.any(session, &[Key::equals(task_id)]) {
-        action.with(|statement| statement.rows(session, &[task_id.into()]));
-    }
-}
-
-fn status_of(label: Label) -> TaskStatus {
-    let name = label.name();
-    name.parse().unwrap_or_else(|error| panic!("{error}"))
 }

@@ -8,6 +8,7 @@ use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 
 use devart_core::allowance::Allowance;
+use devart_core::status::TaskTrust;
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
@@ -16,15 +17,23 @@ use super::asked_for::{self, Asking};
 use crate::caller;
 use crate::pg::clock;
 use crate::pg::index::{Index, Key, Purpose};
+use crate::pg::labels;
 use crate::pg::private_lock;
 use crate::pg::spi::{self, Session};
 use crate::pg::transaction::{Ends, Watch};
 use crate::settings;
 
+/// By agent and trust.
 const IN_PROGRESS: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_in_progress_idx",
+};
+/// Up to 0.3.0, where `IN_PROGRESS` does not have the trust.
+const OLDER_EXTERNAL: Index = Index {
+    schema: c"devart",
+    table: c"tasks",
+    name: c"tasks_external_in_hand_idx",
 };
 /// Of so many agents a session remembers what it counted.
 const MOST_AGENTS: usize = 1_000;
@@ -118,6 +127,20 @@ pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
             tasks.push(task.required(c"id"));
         }
         tasks
+    })
+}
+
+/// Whether any task that the agent has is from outside.
+pub fn any_external(session: &Session, agent_id: Uuid) -> bool {
+    IN_PROGRESS.scan(session, Purpose::Read, 2, |scan| {
+        // Asked under the table's lock, so that no migration drops it in between.
+        if OLDER_EXTERNAL.exists() {
+            return OLDER_EXTERNAL.any(session, &[Key::equals(agent_id)]);
+        }
+        let trust = scan.enumeration_of(c"trust");
+        let external = labels::oid(trust, TaskTrust::External.as_c_str());
+        scan.seek(&[Key::equals(agent_id), Key::equals(external)]);
+        scan.next().is_some()
     })
 }
 

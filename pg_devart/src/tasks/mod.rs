@@ -1,6 +1,7 @@
 //! What workers do with tasks, from claim to completion.
 
 mod arrival;
+mod batch;
 mod claim;
 mod claim_replay;
 mod claim_round;

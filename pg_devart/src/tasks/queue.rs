@@ -1,16 +1,18 @@
 //! The queues of waiting tasks: finds those that an agent takes next and locks them.
 
+use std::cell::Cell;
 use std::collections::HashSet;
 use std::rc::Rc;
 
 use devart_core::aging::{self, Head};
 use devart_core::cursor::{Position, Queue};
-use devart_core::status::TaskPriority;
+use devart_core::status::{TaskPriority, TaskTrust};
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::prelude::*;
 
 use super::passed_over::{self, DeferredWalk};
 use super::runs::Over;
+use super::trust;
 use crate::money::deferrals::Deferrals;
 use crate::pg::clock;
 use crate::pg::index::{Found, Index, Key, Locked, Purpose, Scan};
@@ -29,6 +31,11 @@ const WAITING: Index = Index {
 const MAX_DEFERRED: usize = 100;
 /// How many priorities there are; they are numbered from 1 on.
 const PRIORITIES: usize = TaskPriority::ALL.len();
+
+thread_local! {
+    /// The queue that this session last took from first, and most likely does again.
+    static LAST_FIRST: Cell<Option<Queue>> = const { Cell::new(None) };
+}
 
 /// What to look for.
 pub struct Search<'a> {
@@ -54,6 +61,9 @@ pub struct Search<'a> {
 /// A task that was found and locked.
 pub struct Picked {
     pub task_id: Uuid,
+    /// Its `ctid`.
+    pub place: pg_sys::ItemPointerData,
+    pub trust: TaskTrust,
     pub queue: Queue,
     pub ready_at: Position,
 }
@@ -82,15 +92,24 @@ impl Picks {
 pub fn pick(session: &Session, search: &Search) -> Picks {
     WAITING.scan(session, Purpose::Lock, 3, |scan| {
         let priorities = priority_values(scan);
-        let mut heads = heads(scan, search, &priorities);
+        let queues = queues(search.lanes);
+        let head = |queue: &Queue| head_of(scan, search, &priorities, *queue);
+        let mut heads: Vec<Head> = queues.iter().filter_map(head).collect();
+        // So that ties do not depend on the last claim.
+        heads.sort_by_key(|head| head.queue);
         aging::sort(&mut heads, clock::transaction_start_us(), search.aging_us);
+        LAST_FIRST.set(heads.first().map(|head| head.queue));
+        // The scan stands before the head of the queue that it looked at last.
+        let mut stands_at = queues.last().copied();
         let mut picks = Picks::default();
         let mut over = Over::new(session);
         for head in heads {
             if picks.tasks.len() >= search.wanted {
                 break;
             }
-            scan.seek(&keys(&priorities, head.queue, head.ready_at));
+            if stands_at.take() != Some(head.queue) {
+                scan.seek(&keys(&priorities, head.queue, head.ready_at));
+            }
             take_from_queue(scan, search, head.queue, &mut over, &mut picks);
         }
         picks
@@ -117,27 +136,39 @@ fn keys(
     ]
 }
 
-/// The oldest waiting task of each queue that may begin, locked or not: only to order the queues.
-fn heads(scan: &mut Scan, search: &Search, priorities: &[pg_sys::Oid; PRIORITIES]) -> Vec<Head> {
-    let numbers = 1..=PRIORITIES as i16;
-    let queues = search
-        .lanes
-        .iter()
-        .flat_map(|&lane| numbers.clone().map(move |priority| (lane, priority)));
+/// The queues of these lanes; last the one that is most likely taken from.
+fn queues(lanes: &[i32]) -> Vec<Queue> {
+    let of_lane = |&lane| (1..=PRIORITIES as i16).map(move |priority| (lane, priority));
+    let mut queues: Vec<Queue> = lanes.iter().flat_map(of_lane).collect();
+    let likely = LAST_FIRST.get();
+    queues.sort_by_key(|queue| Some(*queue) == likely);
     queues
-        .filter_map(|queue| {
-            let behind = passed_over::position_behind_deferred(search.deferrals, queue);
-            let start = (search.start)(queue).max(behind);
-            let ready_at = match search.stops.is_empty() {
-                true => {
-                    scan.seek(&keys(priorities, queue, start));
-                    ready_at(&scan.next()?)
-                }
-                false => first_not_stopped(scan, search, priorities, (queue, start))?,
-            };
-            Some(Head { queue, ready_at })
-        })
-        .collect()
+}
+
+/// The oldest waiting task of a queue that may begin, locked or not: only to order the queues.
+/// Leaves the scan before it.
+fn head_of(
+    scan: &mut Scan,
+    search: &Search,
+    priorities: &[pg_sys::Oid; PRIORITIES],
+    queue: Queue,
+) -> Option<Head> {
+    let behind = passed_over::position_behind_deferred(search.deferrals, queue);
+    let start = (search.start)(queue).max(behind);
+    let ready_at = match search.stops.is_empty() {
+        true => {
+            scan.seek(&keys(priorities, queue, start));
+            peek(scan.next()?)
+        }
+        false => first_not_stopped(scan, search, priorities, (queue, start))?,
+    };
+    Some(Head { queue, ready_at })
+}
+
+fn peek(found: Found) -> Position {
+    let ready_at = ready_at(&found);
+    found.put_back();
+    ready_at
 }
 
 fn first_not_stopped(
@@ -153,7 +184,7 @@ fn first_not_stopped(
     let first = loop {
         match scan.next() {
             Some(found) if is_stopped(&found, search) => last_stopped = Some(ready_at(&found)),
-            found => break found.map(|found| ready_at(&found)),
+            found => break found.map(peek),
         }
     };
     if let Some(last) = last_stopped {
@@ -192,6 +223,8 @@ fn take_from_queue(
                 is_deferred,
                 Picked {
                     task_id: found.required(c"id"),
+                    place: found.place(),
+                    trust: trust::of_found(&found),
                     queue,
                     ready_at: ready_at(&found),
                 },

@@ -60,3 +60,12 @@ pub fn tell(session: &Session, task: &NewRow) {
         }
     }
 }
+
+/// The same of each of these tasks, which belong to no run.
+pub fn tell_of_each(session: &Session, task_ids: &[Uuid]) {
+    if settings::current(session).check_runs && TASKS.exists() {
+        for id in TASKS.having(session, c"task_id", task_ids) {
+            TELL.with(|statement| statement.rows(session, &[id.into()]).len());
+        }
+    }
+}

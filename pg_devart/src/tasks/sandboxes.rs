@@ -26,3 +26,12 @@ pub fn end(session: &Session, task_id: Uuid) {
         END.with(|statement| statement.rows(session, &[task_id.into()]).len());
     }
 }
+
+/// Each of these tasks has left its worker.
+pub fn end_of_each(session: &Session, task_ids: &[Uuid]) {
+    if LIVE.exists() {
+        for task_id in LIVE.having(session, c"task_id", task_ids) {
+            end(session, task_id);
+        }
+    }
+}

@@ -7,7 +7,7 @@ use pgrx::prelude::*;
 use super::claimed::{self, Claimed, ClaimedTask, claimed_columns, hands_out_tasks};
 use super::set_aside::{self, Handed};
 use super::worker::{self, Worker};
-use super::{claim_replay, declined, in_hand};
+use super::{claim_replay, declined, in_hand, trust};
 use crate::caller;
 use crate::error::given;
 use crate::pg::raw_json::RawJsonb;
@@ -98,7 +98,10 @@ fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
 /// `None` when the task's money was refused, or when it cannot be handed out.
 fn hand_out(session: &Session, started: Claimed, agent_id: Uuid) -> Option<ClaimedTask> {
     match set_aside::hand_out(session, &started, agent_id, true) {
-        Handed::Out(hold_id) => Some(started.handed_out(session, hold_id)),
+        Handed::Out(hold_id) => {
+            let trust = trust::of(session, started.task_id);
+            Some(started.handed_out(trust, hold_id))
+        }
         Handed::Parked | Handed::Back | Handed::Aside => None,
     }
 }

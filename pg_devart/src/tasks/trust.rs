@@ -9,25 +9,18 @@ use pgrx::prelude::*;
 
 use super::in_hand;
 use crate::caller::{self, Acting};
-use crate::pg::index::{Index, Key, Purpose};
+use crate::pg::index::{Found, Index, Key, Purpose};
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, Session, Statement, statement};
 
-/// The tasks from outside.
-const EXTERNAL: Index = Index {
+const TASKS: Index = Index {
     schema: c"devart",
     table: c"tasks",
-    name: c"tasks_external_idx",
+    name: c"tasks_pkey",
 };
-
-/// Those of them that agents have in hand.
-const IN_HAND: Index = Index {
-    schema: c"devart",
-    table: c"tasks",
-    name: c"tasks_external_in_hand_idx",
-};
-/// And by the task above them.
+/// The tasks from outside, by the task above them. The tables of an older devart, which is just
+/// being migrated, have no such index and know nothing of trust.
 const CHILDREN: Index = Index {
     schema: c"devart",
     table: c"tasks",
@@ -65,11 +58,22 @@ statement!(
 
 /// The trust of a task that is there already.
 pub fn of(session: &Session, task_id: Uuid) -> TaskTrust {
-    // The tables of an older devart, which is just being migrated, know nothing of this.
-    match EXTERNAL.exists() && EXTERNAL.any(session, &[Key::equals(task_id)]) {
-        true => TaskTrust::External,
+    let trust = TASKS.first(session, &[Key::equals(task_id)], of_found);
+    trust.unwrap_or(TaskTrust::Internal)
+}
+
+/// The same of a task that a scan has found.
+pub fn of_found(task: &Found) -> TaskTrust {
+    match CHILDREN.exists() {
+        true => task.required::<Label>(c"trust").parse(),
         false => TaskTrust::Internal,
     }
+}
+
+/// Whether the task in a trigger is from outside.
+pub fn is_external(task: &NewRow) -> bool {
+    CHILDREN.exists()
+        && task.required::<Label>(c"trust").parse::<TaskTrust>() == TaskTrust::External
 }
 
 /// A new task is from outside if its parent is; and if an agent makes it that may have read
@@ -120,9 +124,9 @@ fn read(
 /// with its token for one task, which sees nothing else. Mostly there is no such thing, as a few
 /// looks tell.
 pub fn reads_outside(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
-    let any = |index: &Index| agent.is_some_and(|agent| index.any(session, &[Key::equals(agent)]));
-    any(&IN_HAND)
-        || any(&PAST)
+    let has_any =
+        |agent| in_hand::any_external(session, agent) || PAST.any(session, &[Key::equals(agent)]);
+    agent.is_some_and(has_any)
         || (CHILDREN.any(session, &[]) && any_below(session, agent, task_ids))
 }
 
@@ -180,10 +184,9 @@ pub fn remember(session: &Session, task: &NewRow, to: TaskStatus) {
         return;
     }
     let task_id: Uuid = task.required(c"id");
-    let is_external = task.required::<Label>(c"trust").name() == TaskTrust::External.as_str();
     // With such children a task that its agent completed is from outside by now.
     let has_children = || CHILDREN.any(session, &[Key::equals(task_id)]);
-    if is_external || (to != TaskStatus::Done && has_children()) {
+    if is_external(task) || (to != TaskStatus::Done && has_children()) {
         let arguments = [task_id.into(), task.get::<Uuid>(c"agent_id").into()];
         REMEMBER.with(|statement| statement.rows(session, &arguments).len());
     }

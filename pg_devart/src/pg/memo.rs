@@ -1,0 +1,36 @@
+//! A few answers of the catalog that a session keeps. Asking its caches again costs about as much as
+//! the index probe that needs the answer.
+
+use std::cell::RefCell;
+
+/// Values by key, few enough to go through. Nothing is borrowed while Postgres works.
+pub struct Memo<K, V>(RefCell<Vec<(K, V)>>);
+
+impl<K: PartialEq, V: Clone> Memo<K, V> {
+    pub const fn new() -> Self {
+        Memo(RefCell::new(Vec::new()))
+    }
+
+    pub fn get(&self, key: &K) -> Option<V> {
+        let kept = self.0.borrow();
+        let found = kept.iter().find(|(known, _)| known == key);
+        found.map(|(_, value)| value.clone())
+    }
+
+    pub fn keep(&self, key: K, value: V) {
+        self.0.borrow_mut().push((key, value));
+    }
+
+    /// What is kept under the key; the first time, what `ask` gives.
+    pub fn get_or(&self, key: K, ask: impl FnOnce() -> V) -> V {
+        self.get(&key).unwrap_or_else(|| {
+            let value = ask();
+            self.keep(key, value.clone());
+            value
+        })
+    }
+
+    pub fn clear(&self) {
+        self.0.borrow_mut().clear();
+    }
+}
