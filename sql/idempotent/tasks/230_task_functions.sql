@@ -127,8 +127,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
         return query
-        select t.* from devart.tasks t
-        where t.parent_task_id = p_parent_task_id and t.idempotency_key = p_key
+        -- By the key, which few tasks share; a parent can have thousands of children.
+        select t.* from (select * from devart.tasks k where k.idempotency_key = p_key offset 0) t
+        where t.parent_task_id = p_parent_task_id
           and exists (select from devart.agents a where a.id = t.created_by)
         order by t.id limit 1;
     end if;
@@ -193,13 +194,16 @@ begin
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- What goes into a column is written out before its type is asked, and some kilobytes of
-    -- exponents are gigabytes then. (Payloads are measured by their own type.)
+    -- exponents are gigabytes then. (Payloads are measured by their own type.) Mostly all of them
+    -- are readable together, and none needs a look of its own.
     select r.problem into v_problem
     from jsonb_array_elements(create_tasks.tasks) t
     cross join lateral (
         select devart.readable_json(t - '{payload,unreadable}'::text[]) ->> 'unreadable'
     ) r (problem)
-    where r.problem is not null limit 1;
+    where jsonb_typeof(devart.readable_json(create_tasks.tasks)) <> 'array'
+      and r.problem is not null
+    limit 1;
     if found then
         raise exception 'tasks %', v_problem
             using errcode = '22023', detail = '{"field": "tasks"}';
