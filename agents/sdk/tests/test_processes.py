@@ -1,4 +1,4 @@
-"""Other processes: forked, spawned, and those of servers."""
+"""The connections of a process, and other processes: forked, spawned, and those of servers."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any
@@ -19,6 +20,7 @@ import pytest
 from stand_in import StandIn
 
 from devart import AsyncAgentSDK, Client, Task
+from devart._transport.pool import Pool
 from devart._worker.signals import forward_signals
 from devart.testing import make_task
 
@@ -182,3 +184,32 @@ def test_an_app_of_fastapi_creates_and_works_on_tasks(api: StandIn) -> None:
     assert status == 200
     assert of_handler == of_app
     assert api.asked("status")[0]["result"] == "by the app"
+
+
+def _pool() -> Pool:
+    return Pool(lambda: httpx.Client(transport=httpx.MockTransport(lambda _: httpx.Response(204))))
+
+
+def test_requests_in_turn_use_one_client() -> None:
+    pool = _pool()
+    with pool.borrow() as first:
+        pass
+    with pool.borrow() as second:
+        assert second is first
+
+
+def test_concurrent_requests_share_cookies_but_no_client() -> None:
+    pool = _pool()
+    with pool.borrow() as first, pool.borrow() as second:
+        assert second is not first
+        first.cookies.set("route", "a")
+        assert second.cookies["route"] == "a"
+
+
+def test_32_idle_clients_stay_open_until_the_pool_closes() -> None:
+    pool = _pool()
+    with ExitStack() as requests:
+        clients = [requests.enter_context(pool.borrow()) for _ in range(40)]
+    assert sum(not client.is_closed for client in clients) == 32
+    pool.close()
+    assert all(client.is_closed for client in clients)

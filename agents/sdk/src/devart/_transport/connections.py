@@ -9,6 +9,8 @@ from contextlib import contextmanager
 
 import httpx
 
+from devart._transport.pool import Pool
+
 
 class Connections:
     """Connections that close behind the last call that is under way.
@@ -18,7 +20,7 @@ class Connections:
     """
 
     def __init__(self, make: Callable[[], httpx.Client]) -> None:
-        self.http = make()
+        self.http = Pool(make)
         self._process_id = os.getpid()
         # Reentrant: a use that nobody ended ends with the garbage, in the midst of anything.
         self._lock = threading.RLock()
@@ -31,7 +33,7 @@ class Connections:
         return self._process_id != os.getpid()
 
     @contextmanager
-    def in_use(self) -> Iterator[httpx.Client]:
+    def in_use(self) -> Iterator[Pool]:
         """Keep them open for the length of a block, which may end in another thread.
 
         Raises `RuntimeError` when they are closed.

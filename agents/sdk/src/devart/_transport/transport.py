@@ -100,8 +100,6 @@ class Transport:
                 base_url=self.api_url,
                 headers=self._headers,
                 verify=_tls(),
-                # Each running task and each long poll needs a connection of its own.
-                limits=httpx.Limits(max_connections=None, max_keepalive_connections=32),
                 # A proxy's loopback is not this machine's.
                 trust_env=not is_loopback(self.api_url),
             )
@@ -145,7 +143,7 @@ class Transport:
             "content": body if is_archive else exact_json.encode(body, self._hook),
             "headers": {**headers, "Content-Type": _ARCHIVE} if is_archive else headers,
         }
-        with self._of_this_process().in_use() as http:
+        with self._of_this_process().in_use() as pool, pool.borrow() as http:
             return self._until_answered(http, request, patience, read)
 
     def _until_answered(
