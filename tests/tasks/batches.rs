@@ -1,7 +1,7 @@
 //! A batch of claims or completions has the effects of its tasks one by one
 //! (pg_devart/src/tasks/batch.rs).
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde_json::json;
 
 use crate::support::queue::{
@@ -19,9 +19,8 @@ async fn the_history_is_that_of_single_calls() -> Result<()> {
     let single = create(&db.owner, json!({"title": "single"})).await?;
     create_many(&db.owner, 2).await?;
     create(&db.owner, json!({"title": "t", "parent_task_id": single})).await?;
-    for held in claim(&mut session, agent.id).await?.iter() {
-        complete(&mut session, held).await?;
-    }
+    let held = claim(&mut session, agent.id).await?.context("a task")?;
+    complete(&mut session, &held).await?;
     let batch = claim_batch(&mut session, agent.id, 10).await?;
     // The second time is a repetition, which changes nothing.
     for _ in 0..2 {
@@ -68,18 +67,37 @@ async fn one_that_fails_leaves_nothing_for_the_next_call_of_its_session() -> Res
     create_many(&db.owner, 3).await?;
     let mut session = db.session().await?;
     let batch = claim_batch(&mut session, agent.id, 3).await?;
-    sqlx::raw_sql(
-        "create function public.refuse() returns trigger language plpgsql as $$
-         begin raise exception 'not this one'; end $$;
-         create trigger zz_refuse after update on devart.tasks
-             for each row when (new.title = 'task 3') execute function public.refuse();",
-    )
-    .execute(&db.owner)
-    .await?;
+    sqlx::raw_sql("alter table devart.tasks add check (status <> 'DONE' or title <> 'task 3')")
+        .execute(&db.owner)
+        .await?;
     let refused = complete_batch(&mut session, &batch).await;
-    assert_eq!(sqlstate(&refused), "P0001");
+    assert_eq!(sqlstate(&refused), "23514");
     complete(&mut session, &batch[0]).await?;
     assert_eq!(history(&db.owner, batch[0].task_id).await?, LIFE);
     assert_eq!(history(&db.owner, batch[1].task_id).await?, LIFE[..2]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_trigger_of_others_finds_the_event_of_its_change() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&[]).await?;
+    create_many(&db.owner, 3).await?;
+    let mut session = db.session().await?;
+    let batch = claim_batch(&mut session, agent.id, 3).await?;
+    sqlx::raw_sql(
+        "create function public.look() returns trigger language plpgsql as $$
+         begin
+             assert exists (
+                 select from devart.task_events where task_id = new.id and to_status = new.status);
+             return null;
+         end
+         $$;
+         create trigger zz_look after update on devart.tasks
+             for each row execute function public.look();",
+    )
+    .execute(&db.owner)
+    .await?;
+    assert_eq!(complete_batch(&mut session, &batch).await?, ["DONE"; 3]);
     Ok(())
 }

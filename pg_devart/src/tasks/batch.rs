@@ -9,11 +9,28 @@ use pgrx::datum::Uuid;
 
 use super::events::{self, Event};
 use super::{dependents, reports, sandboxes, trust};
+use crate::pg::cached;
+use crate::pg::index::Index;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::snapshot;
-use crate::pg::spi::Session;
+use crate::pg::spi::{Session, statement};
 use crate::pg::transaction::{self, Subtransaction};
+
+const TASKS: Index = Index {
+    schema: c"devart",
+    table: c"tasks",
+    name: c"tasks_pkey",
+};
+
+statement!(
+    HAS_OTHER_TRIGGERS,
+    "select exists (
+         select from pg_trigger t join pg_proc f on f.oid = t.tgfoid
+         where t.tgrelid = 'devart.tasks'::regclass and not t.tgisinternal
+           and f.pronamespace <> 'devart_private'::regnamespace)",
+    []
+);
 
 struct Batch {
     /// A change in another subtransaction could be rolled back without the batch.
@@ -37,7 +54,7 @@ impl Drop for Outer {
 /// Runs a statement that claims or completes so many tasks. The current user must own them.
 pub fn gather<R>(session: &Session, tasks: usize, statement: impl FnOnce() -> R) -> R {
     // A transaction that sees the past also has to look for dependents that it does not see.
-    if tasks < 2 || snapshot::is_for_the_whole_transaction() {
+    if tasks < 2 || snapshot::is_for_the_whole_transaction() || has_other_triggers(session) {
         return statement();
     }
     let outer = Outer(OPEN.replace(Some(Batch {
@@ -51,6 +68,16 @@ pub fn gather<R>(session: &Session, tasks: usize, statement: impl FnOnce() -> R)
         follow_up(session, &batch.events);
     }
     result
+}
+
+/// Triggers that users add may read what follows from a change.
+fn has_other_triggers(session: &Session) -> bool {
+    *cached::get(session, &TASKS, "other triggers", |session| {
+        HAS_OTHER_TRIGGERS.with(|statement| {
+            let rows = statement.rows(session, &[]);
+            rows.first().is_some_and(|row| row.required(1))
+        })
+    })
 }
 
 /// Whether all that follows from this change of a task can be left to an open batch.

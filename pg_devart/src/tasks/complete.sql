@@ -1,4 +1,4 @@
--- Completes the tasks that the query `finished` names (complete.rs), each under its sealed lease_token
+-- Completes the tasks that the query `finished` names (complete.rs), each under its sealed token
 -- and with its result; only agent $4's when given. What it returns, complete.rs adds.
 -- A task already completed under the same lease counts as completed: a worker that lost the answer
 -- may ask again.
