@@ -5739,6 +5739,30 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0551_title_error.sql', '4de50e65ac609e13efebcee7f654dea519c0b313594d7835f9c96f7c0b9910e0');
 commit;
 
+-- ---- sql/incremental/0560_fewer_task_indexes.sql ----
+
+begin;
+-- Three indexes of tasks less. Every statement that writes a task opens each index and compiles its
+-- condition, also where the task does not belong in it.
+
+set local role devart_owner;
+
+-- A task's trust is read from its row, and what an agent has from outside is found with the rest
+-- that it has (pg_devart/src/tasks/in_hand.rs).
+drop index devart.tasks_external_idx, devart.tasks_external_in_hand_idx;
+drop index devart.tasks_in_progress_idx;
+create index tasks_in_progress_idx on devart.tasks (agent_id, trust, lease_expires_at)
+    where status = 'IN_PROGRESS';
+
+-- With the key first, this also finds the child that another agent made under a key.
+drop index devart.tasks_child_key_idx, devart.tasks_idempotency_key_key;
+create unique index tasks_idempotency_key_key
+    on devart.tasks (idempotency_key, coalesce(created_by, '00000000-0000-0000-0000-000000000000'))
+    where idempotency_key is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0560_fewer_task_indexes.sql', '72c8e29a62ac34290552709dfb2ca26a7b09a68d536ef97deef458f706678161');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -10074,8 +10098,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
         return query
-        select t.* from devart.tasks t
-        where t.parent_task_id = p_parent_task_id and t.idempotency_key = p_key
+        -- By the key, which few tasks share; a parent can have thousands of children.
+        select t.* from (select * from devart.tasks k where k.idempotency_key = p_key offset 0) t
+        where t.parent_task_id = p_parent_task_id
           and exists (select from devart.agents a where a.id = t.created_by)
         order by t.id limit 1;
     end if;
@@ -10140,13 +10165,16 @@ begin
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
     -- What goes into a column is written out before its type is asked, and some kilobytes of
-    -- exponents are gigabytes then. (Payloads are measured by their own type.)
+    -- exponents are gigabytes then. (Payloads are measured by their own type.) Mostly all of them
+    -- are readable together, and none needs a look of its own.
     select r.problem into v_problem
     from jsonb_array_elements(create_tasks.tasks) t
     cross join lateral (
         select devart.readable_json(t - '{payload,unreadable}'::text[]) ->> 'unreadable'
     ) r (problem)
-    where r.problem is not null limit 1;
+    where jsonb_typeof(devart.readable_json(create_tasks.tasks)) <> 'array'
+      and r.problem is not null
+    limit 1;
     if found then
         raise exception 'tasks %', v_problem
             using errcode = '22023', detail = '{"field": "tasks"}';

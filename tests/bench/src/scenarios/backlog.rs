@@ -12,7 +12,7 @@ const SHORT: u32 = 10_000;
 pub fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
     let (agent, _) = cluster.register_agent("backlog")?;
     let claims = |length| Run {
-        // Completed, too: an agent with a thousand in hand is given nothing.
+        // Completed, too: an agent at `max_tasks_in_hand` is given nothing.
         script: include_str!("../../sql/drain.sql"),
         clients: CLIENTS,
         length,

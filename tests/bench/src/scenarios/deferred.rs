@@ -18,7 +18,7 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     let (agent, _) = cluster.register_agent("deferred")?;
     let claims = |seconds| {
         let run = Run {
-            // Completed, too: an agent with a thousand in hand is given nothing.
+            // Completed, too: an agent at `max_tasks_in_hand` is given nothing.
             script: include_str!("../../sql/drain.sql"),
             clients: CLIENTS,
             length: Length::Seconds(seconds),
