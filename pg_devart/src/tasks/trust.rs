@@ -9,7 +9,7 @@ use pgrx::prelude::*;
 
 use super::in_hand;
 use crate::caller::{self, Acting};
-use crate::pg::index::{Found, Index, Key, Purpose};
+use crate::pg::index::{Found, Index, Key};
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, Session, Statement, statement};
@@ -133,12 +133,9 @@ pub fn reads_outside(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) 
 /// Whether any task that it has in hand has such children, whose results it may read.
 fn any_below(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
     let in_hand = agent.map_or_else(|| task_ids.to_vec(), |agent| in_hand::of(session, agent));
-    CHILDREN.scan(session, Purpose::Read, 1, |scan| {
-        in_hand.into_iter().any(|task_id| {
-            scan.seek(&[Key::equals(task_id)]);
-            scan.next().is_some()
-        })
-    })
+    !CHILDREN
+        .having(session, c"parent_task_id", &in_hand)
+        .is_empty()
 }
 
 /// Runs what ends attempts at these tasks with a result or an error of the caller. If that is an
