@@ -22,7 +22,9 @@ use crate::wait::{eventually, within};
 
 const USER: &str = "devart";
 const PASSWORD: &str = "a-password-of-the-tests";
-const START_PATIENCE: Duration = Duration::from_secs(120);
+/// The shared node makes all its virtual hosts before it listens. Beside the sweeps, which keep two
+/// cores busy, that can take minutes. A node that ends is noticed at once.
+const START_PATIENCE: Duration = Duration::from_secs(480);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Each test that shares the node has a virtual host of its own.
 const VIRTUAL_HOSTS: u32 = 60;
