@@ -1,21 +1,11 @@
--- The worker's get_job100 and complete_jobs, which it sends with localQueue and completeJobBatchDelay.
-with j as (
-    select jobs.job_queue_id, jobs.priority, jobs.run_at, jobs.id
-    from graphile_worker._private_jobs as jobs
-    where jobs.is_available = true and run_at <= now() and task_id = any ('{1}'::int[])
-        and (jobs.job_queue_id is null or jobs.job_queue_id in (
-            select id from graphile_worker._private_job_queues as job_queues
-            where job_queues.is_available = true for update skip locked))
-    order by priority asc, run_at asc
-    limit 100 for update skip locked
-), q as (
-    update graphile_worker._private_job_queues as job_queues set locked_by = 'bench', locked_at = now()
-    from j where job_queues.id = j.job_queue_id
-), claimed as (
-    update graphile_worker._private_jobs as jobs
-    set attempts = jobs.attempts + 1, locked_by = 'bench', locked_at = now()
-    from j where jobs.id = j.id
-    returning jobs.id
+-- Claims 100 jobs and deletes them.
+with claimed as (
+    update graphile_worker._private_jobs
+    set locked_by = 'bench', locked_at = now(), attempts = attempts + 1
+    where id = any (array(
+        select id from graphile_worker._private_jobs where is_available and run_at <= now()
+        order by priority, run_at limit 100 for update skip locked))
+    returning id
 )
 select array_agg(id) as ids from claimed having count(*) = 100 \gset
-delete from graphile_worker._private_jobs as jobs using unnest(:ids::bigint[]) n (n) where id = n;
+delete from graphile_worker._private_jobs where id = any (:ids::bigint[]);

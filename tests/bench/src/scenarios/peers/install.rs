@@ -10,7 +10,7 @@ use devart_stack::setup::node;
 
 use crate::cluster::BenchCluster;
 
-/// The claims in `sql/peers` are this version's. 0.18 needs a newer Node.js than devart does.
+/// The claims in `sql/peers` use this version's table. 0.18 needs a newer Node.js than devart.
 const NPM_PACKAGE: &str = "graphile-worker@0.17.3";
 const PYPI_PACKAGES: [&str; 2] = ["pgmq==1.1.4", "dbos==3.9.0"];
 
