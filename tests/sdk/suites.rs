@@ -122,7 +122,8 @@ async fn passes(folder: &str, files: &[&str]) -> Result<()> {
     // One that hangs is killed with its future, and says which it was.
     let what = format!("{folder} {files:?} ends");
     let output = ends_within(PATIENCE, &what, suite.output()).await?;
-    let said = [&output.stdout[..], &output.stderr[..]].concat();
+    // The summary of failures goes last, where a truncated log still shows it.
+    let said = [&output.stderr[..], &output.stdout[..]].concat();
     let said = String::from_utf8_lossy(&said);
     ensure!(output.status.success(), "{folder}: {said}");
     ensure!(!said.contains("skipped"), "{folder} skipped a test: {said}");

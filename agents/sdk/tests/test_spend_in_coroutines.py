@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from admin import Admin, money
 from flaky_server import Answer
-from stand_in import StandIn
+from stand_in import Request, StandIn
 
 from devart import AsyncAgentSDK, Client
 
@@ -71,13 +71,22 @@ def test_a_coroutine_that_is_cancelled_has_spent_if_it_was_in_its_block(
 
 @pytest.mark.parametrize("kind", [Client, AsyncAgentSDK])
 def test_a_cost_is_settled_although_it_is_cancelled_while_all_threads_are_taken(
-    api: StandIn, kind: type[Client | AsyncAgentSDK]
+    api: StandIn, kind: type[Client | AsyncAgentSDK], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hold = {"hold_id": "h", "service_id": "s", "held_usd": 1, "expires_at": "2099-01-01T00:00:00Z"}
     api.script("dispatch", Answer(200, json.dumps(hold).encode()))
     settled = {"charged_usd": 1, "overage_usd": 0, "late": False, "suspended": False}
     api.script("settle", Answer(200, json.dumps(settled).encode()))
     go_on = threading.Event()
+
+    # AsyncAgentSDK has threads of its own, which could otherwise settle before the cancellation.
+    def answer_settlement_late(request: Request) -> Answer:
+        answer = StandIn.answer(api, request)
+        if request.action == "settle":
+            go_on.wait(10)
+        return answer
+
+    monkeypatch.setattr(api, "answer", answer_settlement_late)
 
     async def work() -> None:
         asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
