@@ -122,8 +122,9 @@ def test_a_plan_that_is_made_again_creates_nothing_twice(api: httpx.Client, sdk:
     task = _claimed(sdk, plan_id)
     first, second = (Pipeline(sdk).handle(task) for _ in range(2))
     assert first == second
-    for child in api.get("/api/tasks?limit=5").raise_for_status().json()["items"]:
-        assert child["parent_task_id"] == plan_id
+    children = api.get(f"/api/tasks/{plan_id}/children").raise_for_status().json()["items"]
+    assert len(children) == 5
+    for child in children:
         api.post(f"/api/tasks/{child['id']}/cancel", json={}).raise_for_status()
     sdk.complete(task)
 

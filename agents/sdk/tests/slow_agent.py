@@ -33,8 +33,7 @@ async def work_async(task: Task) -> None:
 
 async def work_in_thread(task: Task) -> None:
     """Do the same in a thread that Python waits for at its end."""
-    _say("working")
-    await asyncio.to_thread(time.sleep, task.payload["seconds"])
+    await asyncio.to_thread(work, task)
 
 
 async def block_the_loop(task: Task) -> None:
