@@ -22,8 +22,8 @@ use crate::wait::{eventually, within};
 
 const USER: &str = "devart";
 const PASSWORD: &str = "a-password-of-the-tests";
-/// The shared node makes all its virtual hosts before it listens. Beside the sweeps, which keep two
-/// cores busy, that can take minutes. A node that ends is noticed at once.
+/// The shared node creates all its virtual hosts before it listens, which can take minutes under
+/// load. A node that exits is detected immediately.
 const START_PATIENCE: Duration = Duration::from_secs(480);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Each test that shares the node has a virtual host of its own.
