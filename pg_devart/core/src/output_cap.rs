@@ -50,7 +50,11 @@ impl Demand<'_> {
             false => INPUT,
         };
         let output = u64::from(cap) * u64::from(self.choices);
-        Usage::of([(unit, self.input_tokens), (OUTPUT, output)])
+        match output == 0 && !prices.has(OUTPUT) {
+            // A tool server has only a price per call.
+            true => Usage::of([(unit, self.input_tokens)]),
+            false => Usage::of([(unit, self.input_tokens), (OUTPUT, output)]),
+        }
     }
 
     /// The highest cap up to `most` that `usd` pays for; 0 if it pays for none.

@@ -91,7 +91,8 @@ returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case p_kind
         when 'approval' then coalesce(p_approval.cost_usd, (
-            select w.needed_usd from devart_private.budget_waits w
+            select greatest(w.needed_usd, (p_approval.detail ->> 'needed_usd')::numeric)
+            from devart_private.budget_waits w
             where w.task_id = p_approval.subject_id and p_approval.subject = 'budget'))
         when 'run' then devart.run_cost(p_id)
         when 'task' then (

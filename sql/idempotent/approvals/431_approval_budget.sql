@@ -112,6 +112,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task_id uuid := p_approval.subject_id;
     v_wait devart_private.budget_waits;
+    v_headroom_usd numeric;
 begin
     perform t.id from devart.tasks t where t.id = v_task_id for no key update;
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
@@ -130,6 +131,11 @@ begin
     perform devart_private.lock_services(
         array(select c.id from devart_private.substitute_chain(v_wait.service_id) c), true);
     if p_substitute is null then
+        -- The approved amount can be more than the task needs next (440_budget_amounts.sql).
+        v_headroom_usd :=
+            greatest((p_approval.detail ->> 'needed_usd')::numeric - v_wait.needed_usd, 0);
+        v_wait.needed_usd := v_wait.needed_usd + v_headroom_usd;
+        v_wait.call_usd := v_wait.call_usd + v_headroom_usd;
         perform devart_private.raise_budgets_for(v_wait);
     end if;
     if v_wait.needed_usd > coalesce(v_wait.call_usd, -1) then

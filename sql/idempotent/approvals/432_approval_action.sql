@@ -176,12 +176,13 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.approvals as a (
         subject, subject_id, digest, action, key, summary, cost_usd, preconditions, quorum,
-        requested_by, eligible_role, eligible_people, on_expiry, expires_at, trust
+        requested_by, eligible_role, eligible_people, on_expiry, detail, expires_at, trust
     ) values (
         p_question.subject, p_question.subject_id, p_question.digest, p_question.action,
         p_question.key, p_question.summary, p_question.cost_usd, p_question.preconditions,
-        p_question.quorum, devart.my_id(), p_question.eligible_role, p_question.eligible_people,
-        p_question.on_expiry, now() + p_expires_in, (
+        p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
+        p_question.eligible_role, p_question.eligible_people,
+        p_question.on_expiry, p_question.detail, now() + p_expires_in, (
             select case when devart_private.may_speak_for_strangers(t)
                 then 'external' else 'internal' end::devart.task_trust
             from devart.tasks t where t.id = p_question.subject_id)

@@ -214,7 +214,8 @@ begin
     ) values (
         p_question.subject, p_question.subject_id, p_question.digest, p_question.action,
         p_question.key, p_question.summary, p_question.cost_usd, p_question.preconditions,
-        p_question.quorum, devart.my_id(), p_question.on_expiry, 'APPROVED', 'approve', now(),
+        p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
+        p_question.on_expiry, 'APPROVED', 'approve', now(),
         now() + interval '1 hour', v_grant_id
     )
     returning a.* into p_question;

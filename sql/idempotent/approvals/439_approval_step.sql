@@ -12,22 +12,28 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t where t.id = p_step.task_id
 $$;
 
+-- The comment with which an approver sent the step back; null if none did.
+create or replace function devart_private.note_on_step(p_task_id uuid, p_key text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(a.note, '')
+    from devart.task_steps s join devart.approvals a on a.subject_id = s.task_id
+    where s.task_id = p_task_id and s.key = p_key
+      and a.subject = 'step' and a.detail ->> 'step' = s.key and a.decision = 'revise'
+      and a.digest = devart_private.step_digest(s)
+      and devart_private.is_same_life(s.task_id, a.created_at)
+    order by a.created_at desc limit 1
+$$;
+
 -- Refuses to ask again about a step that people sent back, as long as its task is what it was and
 -- has not ended since: whoever begins it is told what they said. Errors: 55000.
 create or replace function devart_private.refuse_step_sent_back(p_task_id uuid, p_key text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_note text;
+    v_note text := devart_private.note_on_step(p_task_id, p_key);
 begin
-    select a.note into v_note
-    from devart.task_steps s join devart.approvals a on a.subject_id = s.task_id
-    where s.task_id = p_task_id and s.key = p_key
-      and a.subject = 'step' and a.detail ->> 'step' = s.key and a.decision = 'revise'
-      and a.digest = devart_private.step_digest(s)
-      and devart_private.is_same_life(s.task_id, a.created_at)
-    order by a.created_at desc limit 1;
-    if found then
+    if v_note is not null then
         perform devart_private.refuse_argument(
             'key', format('names a step that an approver sent back: %s', v_note), '55000');
     end if;

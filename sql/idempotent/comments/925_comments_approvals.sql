@@ -25,3 +25,6 @@ comment on function devart.request_grant is
     'anything. It applies once it is approved.';
 comment on function devart.end_grant is
     'Revokes a standing grant, or withdraws the request for it.';
+comment on function devart.approve_budget is
+    'Approves a budget request with another amount. After the first vote, the amount can only be '
+    'lowered.';

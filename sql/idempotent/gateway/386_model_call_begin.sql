@@ -155,7 +155,8 @@ begin
         return v_answer;
     end if;
     v_answer := v_answer || devart_private.wait_for_budget(
-        p_call.task_id, p_call.agent_id, p_call.service_id, null, p_refusal - 'least_usd');
+        p_call.task_id, p_call.agent_id, p_call.service_id, null,
+        devart_private.with_headroom(p_call.task_id, p_refusal - 'least_usd'));
     update devart_private.budget_waits w set only_people = true
     where w.task_id = p_call.task_id and p_has_unusable_fallback;
     return v_answer;

@@ -101,6 +101,7 @@ begin
            h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.lose_model_calls(p_ids);
+    perform devart_private.lose_tool_calls(p_ids);
     perform devart_private.tell_of_windows(array(
         select distinct u from devart.holds h, unnest(h.window_id || h.budget_window_ids) u
         where h.id = any (p_ids) and h.amount_usd > 0), p_ids);

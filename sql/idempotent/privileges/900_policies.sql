@@ -130,6 +130,19 @@ create policy task_logs_read on devart.task_logs for select to authenticated
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
+-- tools and their calls: changed by functions only
+create policy tool_servers_read on devart.tool_servers for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy server_tools_read on devart.server_tools for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_rules_read on devart.tool_rules for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_calls_read on devart.tool_calls for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_calls_read_own on devart.tool_calls for select to devart_agent
+    using (task_id is null and agent_id = (select devart.my_agent_id())
+           or devart.is_my_task(task_id));
+
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated
     using ((select devart.get_my_role()) is not null);

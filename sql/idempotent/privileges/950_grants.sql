@@ -115,7 +115,7 @@ grant execute on function
     devart.create_service_account(text, devart.app_role, devart.area[], timestamptz),
     devart.rotate_service_key(uuid, timestamptz), devart.revoke_service_key(uuid, text),
     devart.delete_service_account(uuid),
-    devart.decide_approval(uuid, text, text, uuid, uuid),
+    devart.decide_approval(uuid, text, text, uuid, uuid), devart.approve_budget,
     devart.request_grant(
         devart.approval_subject, text, int, timestamptz, numeric, uuid, text),
     devart.end_grant(uuid), devart.register_agent(text, text[], text),
@@ -351,6 +351,17 @@ grant execute on function
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
+    to devart_gateway;
+
+-- Tools and their calls
+grant select on devart.tool_servers, devart.server_tools, devart.tool_rules, devart.tools
+    to authenticated;
+grant select on devart.tool_calls to authenticated, devart_agent;
+grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
+grant execute on function devart.begin_tool_call, devart.finish_tool_call to devart_agent;
+grant execute on function
+    devart_private.report_tool_server, devart_private.gateway_tools,
+    devart_private.begin_server_call, devart_private.finish_server_call
     to devart_gateway;
 
 -- Relationships that PostgREST embeds by

@@ -9,6 +9,7 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     delete from devart.task_steps s where s.task_id = old.id;
     delete from devart.task_logs l where l.task_id = old.id;
+    delete from devart.tool_calls c where c.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;

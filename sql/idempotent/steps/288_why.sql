@@ -254,6 +254,9 @@ set search_path = pg_catalog, pg_temp as $$
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
+            when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
+            when a.detail ? 'tool' then format(
+                'Waiting for approval to call the tool %s.', a.detail ->> 'tool')
             when a.subject = 'step' then format(
                 'Waiting for approval of step %s: %s', a.detail ->> 'step',
                 a.detail ->> 'question')
@@ -366,6 +369,10 @@ begin
         v_why := v_why || jsonb_build_object(
             'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
             'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
+    end if;
+    if v_task.attempt > 1 then
+        v_why := v_why
+            || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
     end if;
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)

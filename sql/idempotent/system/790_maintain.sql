@@ -279,7 +279,9 @@ begin
     when 'tasks_forgotten' then return devart_private.forget_old_tasks(500);
     when 'runs_forgotten' then return devart_private.forget_old_runs(100);
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
-    when 'model_calls_forgotten' then return devart_private.forget_old_model_calls(1000);
+    when 'model_calls_forgotten' then
+        return devart_private.forget_old_model_calls(1000)
+            + devart_private.forget_old_tool_calls(1000);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
     when 'embedder_recalled' then return devart_private.recall_embedder();
     when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);

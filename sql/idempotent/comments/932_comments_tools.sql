@@ -1,0 +1,27 @@
+-- Descriptions: Tools.
+
+comment on function devart.begin_tool_call is
+    'Starts a call of a function tool. The verdict is run, replay (with the saved result or '
+    'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
+    'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
+    'calls within the attempt.';
+comment on function devart.finish_tool_call is
+    'Saves the result (JSON text, up to 1 MiB) or the error of a call of a function tool.';
+comment on function devart.set_tool_rule is
+    'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
+    'github/create_*. For admins.';
+comment on function devart.delete_tool_rule is 'Deletes a tool rule. For admins.';
+
+comment on table devart.tool_servers is
+    'The MCP servers that gateways have reported. Each is also a service, with the same id.';
+comment on table devart.server_tools is 'The tools that each tool server last listed.';
+comment on table devart.tool_rules is 'Rules that allow tools, deny them or require approval.';
+comment on view devart.tools is 'The tools of all tool servers, with the action that applies.';
+comment on table devart.tool_calls is 'One row for each call of a function tool or a tool server.';
+comment on column devart.tool_calls.server is 'Null for a function tool.';
+comment on column devart.tool_calls.outcome is
+    'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
+    'rejected (by an approver) or refused (by devart).';
+comment on column devart.tool_calls.replay_of is
+    'The call whose outcome was returned. That row has the arguments and the result.';
+comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';

@@ -1,0 +1,143 @@
+-- Approvals of tool calls. A first run needs the approval of an exact action, "TOOL ARGUMENTS"
+-- (432_approval_action.sql). A second run needs that of a step (439_approval_step.sql).
+
+-- An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
+create or replace function devart_private.tool_approval_request(p_call devart.tool_calls)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_name text := devart_private.tool_name(p_call);
+    v_request devart.approvals;
+begin
+    v_request.action := convert_to(v_name || ' ' || p_call.arguments, 'UTF8');
+    if octet_length(v_request.action) > 262144 then
+        v_request.action := convert_to(format(
+            '%s %s [cut: the console shows all arguments; SHA-256 %s]', v_name,
+            left(p_call.arguments, 60000), encode(sha256(v_request.action), 'hex')), 'UTF8');
+    end if;
+    v_request.subject := 'command';
+    v_request.subject_id := p_call.task_id;
+    v_request.digest := sha256(v_request.action);
+    v_request.key := devart_private.tool_step_key(p_call);
+    v_request.summary := 'Call the tool ' || v_name;
+    v_request.preconditions := '{}';
+    v_request.quorum := devart_private.setting_number('approval_quorum');
+    v_request.on_expiry := 'reject';
+    v_request.requested_by := p_call.agent_id;
+    v_request.detail := jsonb_build_object('tool', v_name, 'tool_call_id', p_call.id);
+    return v_request;
+end
+$$;
+
+-- Whether the task has untrusted input, so that its `once` calls need approval. An approval of the
+-- task itself does not cover what an untrusted server returned afterwards.
+create or replace function devart_private.has_untrusted_input(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    select case when r.task_ids is null then 'internal' else 'external' end, r.repository
+    into v_task.trust, v_task.repository
+    from devart_private.reached_from_outside(array[p_task_id], devart.my_agent_id()) r;
+    return v_task.trust = 'external' and (
+        devart_private.requires_approval_outside(v_task, 'once')
+        or exists (select from devart.tool_calls c where c.task_id = p_task_id and c.untrusted));
+end
+$$;
+
+-- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
+-- any), ask or rejected. A rejection stands even if the call no longer needs approval.
+create or replace function devart_private.authorize_tool_call(
+    p_call devart.tool_calls, p_needs_approval boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_needed boolean := p_needs_approval
+        or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
+    v_request devart.approvals;
+    v_approval devart.approvals;
+begin
+    if not v_is_needed and p_call.attempt = 1 then
+        return '{"verdict": "run"}';
+    end if;
+    v_request := devart_private.tool_approval_request(p_call);
+    v_approval := devart_private.answer_to(v_request);
+    if v_approval.status <> 'APPROVED' then
+        p_call.approval_id := v_approval.id;
+        return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+            case v_approval.decision
+                when 'expire' then 'The tool %s did not run: the approval request expired.'
+                when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
+                else 'The tool %s did not run. The approver rejected the call: %s' end,
+            p_call.tool, v_approval.note));
+    end if;
+    if v_approval.id is null or v_approval.consumed_at is not null then
+        if not v_is_needed then
+            return '{"verdict": "run"}';
+        end if;
+        v_approval := devart_private.answer_by_grant(v_request);
+    end if;
+    return case when v_approval.id is null then '{"verdict": "ask"}'
+        else jsonb_build_object('verdict', 'run', 'approval_id', v_approval.id) end;
+end
+$$;
+
+-- Decides about a `once` call that may have run. The verdict is run, ask_again or rejected.
+create or replace function devart_private.authorize_second_run(p_call devart.tool_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := devart_private.tool_step_key(p_call);
+    v_note text := devart_private.note_on_step(p_call.task_id, v_key);
+begin
+    if devart_private.step_is_allowed(p_call.task_id, v_key) then
+        return '{"verdict": "run", "effect": "once"}';
+    elsif v_note is null then
+        return '{"verdict": "ask_again"}';
+    end if;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+        'The outcome of this call of %s is unknown, and the approver did not let it run again: %s',
+        p_call.tool, v_note));
+end
+$$;
+
+-- Suspends the task for the verdict ask or ask_again. The verdict is waiting, or busy while other
+-- steps of the attempt run, whose results would be lost.
+create or replace function devart_private.ask_about_tool_call(
+    p_call devart.tool_calls, p_verdict text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_lease_token uuid := (
+        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
+        where t.id = p_call.task_id);
+    v_request devart.approvals;
+begin
+    if exists (
+        select from devart.task_steps s
+        where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
+    ) then
+        return '{"verdict": "busy"}';
+    end if;
+    p_call.id := devart.uuid_v7();
+    p_call.effect := 'once';
+    v_request := devart_private.tool_approval_request(p_call);
+    if p_verdict = 'ask' then
+        p_call.approval_id := (devart_private.ask_for_action(
+            v_request, v_lease_token, make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+    else
+        p_call.approval_id :=
+            devart_private.ask_about_step(p_call.task_id, v_lease_token, v_request.key);
+        update devart.approvals a
+        set detail = a.detail || v_request.detail, summary = format(
+            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
+        where a.id = p_call.approval_id;
+    end if;
+    return devart_private.record_tool_call(p_call, 'waiting', 'waiting');
+end
+$$;

@@ -1,0 +1,150 @@
+-- Admitting a call of a tool server, for the gateway.
+
+-- The previous identical call of the attempt, from which this one gets its number. With p_resumed
+-- the agent continues a session instead of starting over, so all attempts count. A call that was
+-- not sent, or whose outcome is unknown, leaves its number to the next.
+create or replace function devart_private.previous_tool_call(
+    p_call devart.tool_calls, p_resumed boolean
+)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select c from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and (p_resumed or c.attempt = p_call.attempt)
+          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
+        order by c.occurrence desc, c.created_at desc limit 1);
+end
+$$;
+
+-- Answers a client that repeats a call which is still running, or whose result it did not wait for.
+-- The repetition becomes a step of its own, so that no later attempt sends it either. Null if this
+-- call is not a repetition.
+create or replace function devart_private.repeat_tool_call(
+    p_call devart.tool_calls, p_previous devart.tool_calls, p_awaited_id uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first devart.tool_calls;
+begin
+    if p_previous.outcome = 'running' then
+        return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
+    elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
+        v_first := devart_private.last_tool_run(p_previous);
+        perform devart_private.write_tool_step(p_call, case v_first.outcome
+            when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
+        return devart_private.replay_tool_call(p_call, v_first);
+    end if;
+    return null;
+end
+$$;
+
+-- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
+create or replace function devart_private.pay_for_tool_call(
+    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_hold jsonb := devart_private.reserve_model_call(
+        p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
+        0, 1, p_hold_seconds);
+begin
+    if (v_hold ->> 'admitted')::boolean then
+        p_call.id := v_hold ->> 'call_id';
+        return devart_private.start_tool_call(p_call, p_decision);
+    end if;
+    if p_call.task_id is not null
+       and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        p_call.approval_id := devart_private.wait_for_budget(
+            p_call.task_id, p_call.agent_id, p_service_id, null,
+            devart_private.with_headroom(p_call.task_id, v_hold - 'least_usd')) ->> 'approval_id';
+        -- A tool call cannot use a fallback service, so its money must not resume the task.
+        update devart_private.budget_waits w set only_people = true
+        from devart.service_registry s
+        where w.task_id = p_call.task_id and s.id = p_service_id
+          and s.substitute_service_id is not null;
+    end if;
+    return devart_private.record_tool_call(
+        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
+        format('The tool %s did not run: %s', p_call.tool, v_hold ->> 'reason'));
+end
+$$;
+
+-- Decides about a call. The first three arguments are those of gateway_caller. p_state has
+-- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
+-- failed to open one) and awaited_id (the call_id of an earlier verdict running).
+--
+-- Returns an object whose verdict is one of those of begin_tool_call, or:
+--   connect          open a session and ask again, so that a server that is down uses no approval
+--   running          ask again soon
+--   refused          with error
+--   unauthenticated
+create or replace function devart_private.begin_server_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_tool text, p_arguments text,
+    p_state jsonb
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_tool record;
+    v_call devart.tool_calls;
+    v_previous devart.tool_calls;
+    v_decision jsonb := '{"verdict": "run"}';
+    v_problem text;
+begin
+    if v_caller.agent_id is null then
+        return '{"verdict": "unauthenticated"}';
+    end if;
+    select s.id, s.untrusted, s.replay, t.effect, t.action into v_tool
+    from devart.tools t join devart.tool_servers s on s.name = t.server
+    where t.server = p_server and t.name = p_tool;
+    v_call.task_id := p_task_id;
+    v_call.attempt := v_caller.attempt;
+    v_call.retry_count := v_caller.retry_count;
+    v_call.agent_id := v_caller.agent_id;
+    v_call.server := p_server;
+    v_call.tool := left(p_tool, 128);
+    v_call.arguments := case when octet_length(p_arguments) <= 1048576 then p_arguments end;
+    v_call.effect := case v_tool.action when 'allow' then v_tool.effect else 'once' end;
+    v_call.untrusted := v_tool.untrusted;
+    v_problem := case
+        when p_state ->> 'connect_error' is not null then p_state ->> 'connect_error'
+        when v_tool.id is null then format('the server %s has no such tool.', p_server)
+        when v_tool.action = 'deny' then 'a rule denies it.'
+        when v_tool.action = 'ask' and p_task_id is null
+            then 'it needs approval, and only a task can wait for that. Use a task''s gateway key.'
+        when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+    if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
+        -- The server's tools may not have been reported yet.
+        return '{"verdict": "connect"}';
+    elsif v_problem is not null then
+        return devart_private.record_tool_call(v_call, 'refused', 'refused',
+            format('The tool %s did not run: %s', v_call.tool, v_problem));
+    end if;
+
+    if p_task_id is not null then
+        v_call.digest := devart_private.tool_digest(v_call);
+        v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
+        v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        v_decision := coalesce(
+            devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
+            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', v_tool.replay));
+    end if;
+    if v_decision ->> 'verdict' in ('ask', 'ask_again') then
+        return devart_private.as_devart(
+            'select devart_private.ask_about_tool_call(
+                 jsonb_populate_record(null::devart.tool_calls, $1), $1 ->> ''verdict'')',
+            to_jsonb(v_call) || v_decision);
+    elsif v_decision ->> 'verdict' <> 'run' then
+        return v_decision;
+    elsif not p_state @> '{"connected": true}' then
+        return '{"verdict": "connect"}';
+    end if;
+    return devart_private.pay_for_tool_call(
+        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8);
+end
+$$;
