@@ -58,6 +58,23 @@ pub struct Config {
     #[arg(long, env = "GATEWAY_PROXY_URL", hide_env_values = true)]
     pub proxy_url: Option<SecretString>,
 
+    /// A JSON file that lists tool servers under `mcpServers`. Each is served at /mcp/NAME.
+    #[arg(long, env = "GATEWAY_MCP_CONFIG")]
+    pub mcp_config: Option<String>,
+
+    /// How long a tool server may take to start, and to respond to a call.
+    #[arg(
+        long,
+        env = "GATEWAY_MCP_TIMEOUT_SECONDS",
+        default_value_t = 50,
+        value_parser = value_parser!(u64).range(1..=86400)
+    )]
+    pub mcp_timeout_seconds: u64,
+
+    /// The most sessions with each tool server. A server with a command has one process for each.
+    #[arg(long, env = "GATEWAY_MCP_SESSIONS", default_value_t = 100)]
+    pub mcp_sessions: usize,
+
     #[command(flatten)]
     pub pool: PoolArgs,
 

@@ -27,6 +27,7 @@ mod settlement;
 mod sse;
 mod state;
 mod store;
+mod tools;
 mod usage;
 mod wire;
 
@@ -86,6 +87,7 @@ pub async fn serve(
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
     let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
 
+    let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
         format!("cannot listen on {bind}: is the port already taken?")
@@ -94,7 +96,9 @@ pub async fn serve(
     tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
     let probes = endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
-        router: probes.merge(routes::router(Arc::clone(&gateway))),
+        router: probes
+            .merge(tools)
+            .merge(routes::router(Arc::clone(&gateway))),
         turned_away: routes::too_many_connections,
         tls: None,
         unreadable: IntoResponse::into_response,

@@ -10,7 +10,12 @@ use devart_kit::{memory, shutdown, telemetry};
 async fn main() -> anyhow::Result<()> {
     memory::give_big_blocks_back();
     install_ring();
-    let config = Config::parse();
+    let mut config = Config::parse();
+    // rmcp logs the URLs and messages of tool servers, which may hold credentials.
+    config.telemetry.log_filter = match config.telemetry.log_filter.trim() {
+        "" => "info,rmcp=off".to_owned(),
+        filter => format!("{filter},rmcp=off"),
+    };
     telemetry::init_logs(&config.telemetry)?;
     let metrics = telemetry::init_metrics()?;
     let providers = Providers::from_environment(&config)?;

@@ -223,7 +223,7 @@ fn base_url(text: &str, kind: Kind) -> Option<Url> {
     matches!(url.scheme(), "http" | "https").then_some(url)
 }
 
-fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
+pub(crate) fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
     let mut builder = http_client::toward(base.as_str())?
         .connect_timeout(CONNECT_TIMEOUT)
         .read_timeout(Duration::from_secs(config.timeout_seconds));

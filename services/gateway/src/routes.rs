@@ -24,13 +24,13 @@ use crate::route::Route;
 use crate::state::Gateway;
 use crate::store::Model;
 
-const LARGEST_BODY: usize = 32 * 1024 * 1024;
+pub const LARGEST_BODY: usize = 32 * 1024 * 1024;
 
 /// A larger body is read this far and discarded: most clients read no response until they have sent
 /// everything, and would see a broken connection instead of the error.
 const MOST_DISCARDED: usize = 8 * LARGEST_BODY;
 
-const BODY_TIMEOUT: Duration = Duration::from_secs(120);
+pub const BODY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Anthropic's clients append `/v1` to the base URL and OpenAI's do not. With all of these, either
 /// form of the base URL works for both.
@@ -80,7 +80,7 @@ async fn serve(
     })
 }
 
-async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
+pub async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
     let too_large = || {
         let message = "The request is larger than 32 MiB.";
         GatewayError::new(StatusCode::PAYLOAD_TOO_LARGE, "request_too_large", message)

@@ -1,0 +1,182 @@
+//! One tool call, from the database's verdict to its record.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use rmcp::model::{CallToolRequestParams, CallToolResult, JsonObject};
+use rmcp::service::ServiceError;
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+use super::server::Server;
+use super::session::Session;
+use super::store::{CallState, Reply, Verdict};
+use crate::credential::Credential;
+use crate::error::GatewayError;
+use crate::state::Gateway;
+
+const LARGEST_RESULT: usize = 8 * 1024 * 1024;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How often, a second apart, the record of a call is retried while the database is unavailable.
+const FINISH_ATTEMPTS: u32 = 300;
+
+/// Who calls which server.
+#[derive(Clone)]
+pub struct Call {
+    pub gateway: Arc<Gateway>,
+    pub server: Arc<Server>,
+    pub caller: Arc<Credential>,
+    /// The agent continues a session of an earlier attempt instead of starting over.
+    pub resumed: bool,
+    /// Cancelled when the client stops waiting.
+    pub abandoned: CancellationToken,
+}
+
+impl Call {
+    pub async fn run(self, tool: String, arguments: JsonObject) -> Result<Reply, GatewayError> {
+        let Self { server, caller, .. } = &self;
+        // A `Value` is written with sorted keys and no spaces.
+        let canonical = json!(arguments).to_string();
+        let (mut session, started) = (server.session(caller), Instant::now());
+        let mut state = CallState {
+            hold_seconds: self.gateway.store.hold_seconds,
+            resumed: self.resumed,
+            ..CallState::default()
+        };
+        let error = loop {
+            state.connected = session.is_some();
+            let verdict = server
+                .store
+                .begin(caller, &server.name, &tool, &canonical, &state);
+            match verdict.await.map_err(|it| GatewayError::database(&it))? {
+                Verdict::Unauthenticated => return Err(caller.rejected()),
+                Verdict::Respond(reply) => return Ok(reply),
+                Verdict::Run { call_id } => {
+                    let session = session.expect("only a connected call is admitted");
+                    let request = CallToolRequestParams::new(tool).with_arguments(arguments);
+                    return Ok(self.send_and_record(call_id, &session, request).await);
+                }
+                Verdict::Connect => match server.open_session(caller).await {
+                    Ok(opened) => session = Some(opened),
+                    Err(error) => state.connect_error = Some(error),
+                },
+                Verdict::Waiting { approval_id } => {
+                    break format!(
+                        "The tool {tool} did not run yet. The task is waiting for approval \
+                         {approval_id}. Stop now, and repeat this call when the task continues."
+                    );
+                }
+                Verdict::Busy if started.elapsed() < server.timeout => {
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                }
+                Verdict::Busy => {
+                    break format!(
+                        "The tool {tool} did not run. It needs approval, which cannot be requested \
+                         while another step of the task is running. Call it again."
+                    );
+                }
+                Verdict::Running { call_id } => {
+                    state.awaited_id = Some(call_id);
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                    if self.abandoned.is_cancelled() {
+                        break format!("An identical call of {tool} is still running.");
+                    }
+                }
+            }
+        };
+        Ok(Reply::error(error))
+    }
+
+    /// The client gets no result before it is stored, so that a replay gives it the same.
+    async fn send_and_record(
+        &self,
+        call_id: Uuid,
+        session: &Session,
+        request: CallToolRequestParams,
+    ) -> Reply {
+        let flight = self.gateway.in_flight.add(call_id);
+        let sent = flight
+            .unwanted
+            .run_until_cancelled(self.send(session, request));
+        let (outcome, reply) = sent
+            .await
+            .unwrap_or_else(|| self.unknown("the task was stopped"));
+        for _ in 0..FINISH_ATTEMPTS {
+            let abandoned = self.abandoned.is_cancelled();
+            match self
+                .server
+                .store
+                .finish(call_id, outcome, &reply, abandoned)
+                .await
+            {
+                Ok(()) => break,
+                Err(error) => {
+                    tracing::warn!(%call_id, %error, "cannot record a tool call: {error}")
+                }
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        reply
+    }
+
+    async fn send(
+        &self,
+        session: &Session,
+        request: CallToolRequestParams,
+    ) -> (&'static str, Reply) {
+        let (server, seconds) = (&self.server, self.server.timeout.as_secs());
+        match tokio::time::timeout(server.timeout, session.client.peer().call_tool(request)).await {
+            Ok(Ok(result)) => self.received(&result),
+            Ok(Err(ServiceError::McpError(error))) => (
+                "failed",
+                Reply::error(server.config.secrets.redact(&error.message)),
+            ),
+            Ok(Err(ServiceError::TransportClosed)) => {
+                self.unknown("it exited or closed the connection")
+            }
+            Ok(Err(ServiceError::ResponseTooLarge { .. })) => too_large(),
+            Ok(Err(error)) => self.unknown(&server.explain(&error.into())),
+            Err(_) => self.unknown(&format!("it did not respond within {seconds} s")),
+        }
+    }
+
+    fn received(&self, result: &CallToolResult) -> (&'static str, Reply) {
+        let mut json = json!(result);
+        self.server.config.secrets.redact_json(&mut json);
+        let text = json.to_string();
+        if text.len() > LARGEST_RESULT {
+            return too_large();
+        }
+        let error = (result.is_error == Some(true)).then(|| {
+            let message = json.pointer("/content/0/text").and_then(Value::as_str);
+            message.unwrap_or("The tool failed.").replace('\0', "")
+        });
+        let outcome = if error.is_some() {
+            "failed"
+        } else {
+            "succeeded"
+        };
+        (
+            outcome,
+            Reply {
+                result: Some(text),
+                error,
+            },
+        )
+    }
+
+    /// The next call gets a new session, since this one may be stuck.
+    fn unknown(&self, cause: &str) -> (&'static str, Reply) {
+        self.server.close_session(&self.caller);
+        let name = &self.server.name;
+        let text = format!("The server {name} returned no result: {cause}. The tool may have run.");
+        ("unknown", Reply::error(text))
+    }
+}
+
+fn too_large() -> (&'static str, Reply) {
+    let text = "The tool ran, but its result is larger than 8 MiB and was discarded.";
+    ("failed", Reply::error(text.to_owned()))
+}

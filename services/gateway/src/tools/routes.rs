@@ -1,0 +1,165 @@
+//! `/mcp/SERVER`. No request depends on an earlier one, so any replica can serve it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+
+use axum::body::Body;
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::routing::any;
+use axum::{Json, Router};
+use rmcp::transport::streamable_http_server::session::never::NeverSessionManager;
+use rmcp::transport::streamable_http_server::{StreamableHttpServerConfig, StreamableHttpService};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sqlx::PgPool;
+use tokio::task::JoinSet;
+
+use super::call::Call;
+use super::cancellations::Cancellations;
+use super::config_file;
+use super::handler::Handler;
+use super::server::Server;
+use super::store::Store;
+use crate::config::Config;
+use crate::credential::Credential;
+use crate::error::GatewayError;
+use crate::routes::{BODY_TIMEOUT, LARGEST_BODY, read_body};
+use crate::state::Gateway;
+
+/// JSON-RPC's code for an error that the server defines.
+const SERVER_ERROR: i32 = -32000;
+
+struct Proxy {
+    gateway: Arc<Gateway>,
+    store: Store,
+    servers: BTreeMap<String, Arc<Server>>,
+    cancellations: Cancellations,
+    _maintenance: JoinSet<()>,
+}
+
+/// The parts of a message that are needed before it is handled.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Envelope {
+    id: Value,
+    method: String,
+    params: Params,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Params {
+    request_id: Value,
+}
+
+/// Reads the servers' configuration, and lists their tools in the background.
+pub fn router(gateway: Arc<Gateway>, pool: PgPool, config: &Config) -> anyhow::Result<Router> {
+    let path = config.mcp_config.as_deref().filter(|it| !it.is_empty());
+    let (store, mut servers) = (Store(pool), BTreeMap::new());
+    for (name, entry) in path.map(config_file::read).transpose()?.unwrap_or_default() {
+        servers.insert(
+            name.clone(),
+            Arc::new(Server::new(name, entry, store.clone(), config)),
+        );
+    }
+    let proxy = Proxy {
+        _maintenance: servers.values().cloned().map(Server::maintain).collect(),
+        gateway,
+        store,
+        servers,
+        cancellations: Cancellations::default(),
+    };
+    let paths = ["/mcp/{server}", "/mcp/{server}/", "/v1/mcp/{server}"].into_iter();
+    let router = paths.fold(Router::new(), |router, path| router.route(path, any(serve)));
+    Ok(router.with_state(Arc::new(proxy)))
+}
+
+async fn serve(
+    State(proxy): State<Arc<Proxy>>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let (head, body) = request.into_parts();
+    let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
+    let body = match body
+        .unwrap_or_else(|_| Err(GatewayError::invalid_request("The body did not arrive.")))
+    {
+        Ok(body) => body,
+        Err(error) => return refuse(&Value::Null, &error),
+    };
+    let envelope: Envelope = serde_json::from_slice(&body).unwrap_or_default();
+    let response = proxy.handle(&name, &envelope, Request::from_parts(head, body.into()));
+    response
+        .await
+        .unwrap_or_else(|error| refuse(&envelope.id, &error))
+}
+
+fn refuse(id: &Value, error: &GatewayError) -> Response {
+    let body = json!({"jsonrpc": "2.0", "id": id, "error": {"code": SERVER_ERROR, "message": error.message}});
+    (error.status, [("x-devart-error", error.code)], Json(body)).into_response()
+}
+
+impl Proxy {
+    async fn handle(
+        &self,
+        name: &str,
+        envelope: &Envelope,
+        request: Request,
+    ) -> Result<Response, GatewayError> {
+        let caller = Arc::new(Credential::of(request.headers())?);
+        let key = |id: &Value| (caller.secret, name.to_owned(), id.to_string());
+        if envelope.method == "notifications/cancelled" {
+            self.cancellations.cancel(&key(&envelope.params.request_id));
+        }
+        let server = self.servers.get(name);
+        // A call is authenticated in the transaction that admits it.
+        if envelope.method != "tools/call" || server.is_none() {
+            let known = self.store.offered_tools(&caller, "").await;
+            let known = known.map_err(|error| GatewayError::database(&error))?;
+            known.ok_or_else(|| caller.rejected())?;
+        }
+        let registration = self.cancellations.register(key(&envelope.id));
+        let query = request.uri().query().unwrap_or_default();
+        let call = Call {
+            gateway: Arc::clone(&self.gateway),
+            server: Arc::clone(server.ok_or_else(|| self.unknown_server(name))?),
+            resumed: query.split('&').any(|it| it == "resumed=true"),
+            abandoned: registration.token.clone(),
+            caller,
+        };
+        speak_mcp(call, request).await
+    }
+
+    fn unknown_server(&self, name: &str) -> GatewayError {
+        let names = Vec::from_iter(self.servers.keys().map(String::as_str)).join(", ");
+        let advice = match names.is_empty() {
+            true => "Set GATEWAY_MCP_CONFIG to a file that lists it".to_owned(),
+            false => format!("GATEWAY_MCP_CONFIG lists: {names}"),
+        };
+        let message = format!("The gateway has no tool server named {name}. {advice}.");
+        GatewayError::new(StatusCode::NOT_FOUND, "tool_server_not_found", message)
+    }
+}
+
+async fn speak_mcp(call: Call, request: Request) -> Result<Response, GatewayError> {
+    let refusal = Arc::new(OnceLock::new());
+    let handler = Handler {
+        call,
+        refusal: Arc::clone(&refusal),
+    };
+    // Any Host is accepted, since every request needs a key that a browser does not add.
+    let config = StreamableHttpServerConfig::default()
+        .disable_allowed_hosts()
+        .with_legacy_session_mode(false)
+        .with_json_response(true)
+        .with_max_request_body_bytes(LARGEST_BODY);
+    let sessions = Arc::new(NeverSessionManager::default());
+    let service = StreamableHttpService::new(move || Ok(handler.clone()), sessions, config);
+    let response = service.handle(request).await;
+    refusal
+        .get()
+        .cloned()
+        .map_or(Ok(response.map(Body::new)), Err)
+}

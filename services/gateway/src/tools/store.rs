@@ -1,0 +1,158 @@
+//! The functions of `sql/idempotent/tools`, one round trip each.
+
+use devart_kit::db::OneTrip;
+use rmcp::model::Tool;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use sqlx::PgPool;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use super::config_file::ServerConfig;
+use crate::credential::Credential;
+
+const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5)";
+const OFFERED: &str = "select devart_private.gateway_tools($1, $2, $3, $4)";
+const BEGIN: &str = "select devart_private.begin_server_call($1, $2, $3, $4, $5, $6, $7)";
+const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5)";
+
+/// What `begin_server_call` needs to know about the gateway's side of a call.
+#[derive(Default, Serialize)]
+pub struct CallState {
+    pub hold_seconds: f64,
+    pub resumed: bool,
+    pub connected: bool,
+    pub connect_error: Option<String>,
+    pub awaited_id: Option<Uuid>,
+}
+
+/// What `begin_server_call` decides.
+#[derive(Deserialize)]
+#[serde(tag = "verdict", rename_all = "snake_case")]
+pub enum Verdict {
+    Run {
+        call_id: Uuid,
+    },
+    #[serde(rename = "replay", alias = "rejected", alias = "refused")]
+    Respond(Reply),
+    Waiting {
+        approval_id: Uuid,
+    },
+    Running {
+        call_id: Uuid,
+    },
+    Busy,
+    Connect,
+    Unauthenticated,
+}
+
+/// The response to a call, as it is stored.
+#[derive(Clone, Deserialize)]
+pub struct Reply {
+    /// The server's result, as JSON.
+    pub result: Option<String>,
+    pub error: Option<String>,
+}
+
+impl Reply {
+    pub fn error(text: String) -> Self {
+        Self {
+            result: None,
+            error: Some(text),
+        }
+    }
+}
+
+/// The database.
+#[derive(Clone)]
+pub struct Store(pub PgPool);
+
+impl Store {
+    pub async fn report(
+        &self,
+        name: &str,
+        config: &ServerConfig,
+        tools: Result<&[Tool], &String>,
+    ) -> sqlx::Result<()> {
+        let describe = |tool: &Tool| {
+            let description = tool.description.as_deref().map(|it| it.replace('\0', ""));
+            json!({"name": tool.name, "description": description, "effect": effect(tool)})
+        };
+        sqlx::query(REPORT)
+            .bind(name)
+            .bind(config.untrusted)
+            .bind(config.replay.unwrap_or(true))
+            .bind(
+                tools
+                    .ok()
+                    .map(|all| Value::from_iter(all.iter().map(describe))),
+            )
+            .bind(tools.err())
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+    }
+
+    /// `None` if the caller's key is not valid.
+    pub async fn offered_tools(
+        &self,
+        caller: &Credential,
+        server: &str,
+    ) -> sqlx::Result<Option<Vec<String>>> {
+        sqlx::query_scalar(OFFERED)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(server)
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+    }
+
+    pub async fn begin(
+        &self,
+        caller: &Credential,
+        server: &str,
+        tool: &str,
+        arguments: &str,
+        state: &CallState,
+    ) -> sqlx::Result<Verdict> {
+        let Json(verdict) = sqlx::query_scalar(BEGIN)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(server)
+            .bind(tool.replace('\0', "\u{fffd}"))
+            .bind(arguments)
+            .bind(Json(state))
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await?;
+        Ok(verdict)
+    }
+
+    /// Settles and records a call. Safe to repeat.
+    pub async fn finish(
+        &self,
+        call_id: Uuid,
+        outcome: &str,
+        reply: &Reply,
+        abandoned: bool,
+    ) -> sqlx::Result<()> {
+        sqlx::query(FINISH)
+            .bind(call_id)
+            .bind(outcome)
+            .bind(&reply.result)
+            .bind(&reply.error)
+            .bind(abandoned)
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+    }
+}
+
+fn effect(tool: &Tool) -> &'static str {
+    match &tool.annotations {
+        Some(hints) if hints.read_only_hint == Some(true) => "pure",
+        Some(hints) if hints.idempotent_hint == Some(true) => "idempotent",
+        _ => "once",
+    }
+}
