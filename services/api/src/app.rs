@@ -61,6 +61,8 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::claims::router())
         .merge(routes::steps::router())
         .merge(routes::task_logs::router())
+        .merge(routes::tool_calls::router())
+        .merge(routes::tools::router())
         .merge(routes::task_tokens::router())
         .merge(routes::agents::router())
         .merge(routes::sandboxes::router())

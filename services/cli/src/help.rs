@@ -31,6 +31,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "model add smart --provider openai --upstream gpt-5-mini --budget 20/day",
             "service add search-api --budget 10/day",
             "budget set agent reviewer 5/day",
+            "tool ask 'github/create_*'",
             "task create 'Summarize the report' --capability summarize --follow",
             "workflow run research --var 'question=What is a lease?' --follow",
             "schedule add nightly --workflow report --cron '0 3 * * *'",

@@ -12,7 +12,7 @@ use devart_common::{output, say, warn};
 use devart_operator::commands::{
     agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
     outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, user, why, workflow,
+    token, tool, user, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -103,6 +103,9 @@ enum Command {
     /// Budgets of agents, tasks, runs, users and the installation
     #[command(subcommand)]
     Budget(budget::Budget),
+    /// The tools of MCP servers, and which of them need approval
+    #[command(subcommand)]
+    Tool(tool::Tool),
     /// Register and manage agents
     #[command(subcommand)]
     Agent(Agent),
@@ -287,6 +290,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,
+        Command::Tool(command) => tool::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Model(command) => model::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,

@@ -28,6 +28,12 @@ const DECIDE: &str = concat!(
     " from devart.decide_approval($1, $2, $3, $4, $5) a"
 );
 
+const APPROVE_BUDGET: &str = concat!(
+    "select ",
+    approval_columns!(),
+    " from devart.approve_budget($1, $2, $3) a"
+);
+
 const REQUEST: &str = concat!(
     "select ",
     approval_columns!(),
@@ -176,6 +182,10 @@ pub async fn decide(
     id: Uuid,
     decision: &Decision,
 ) -> sqlx::Result<Approval> {
+    if let Some(amount) = decision.amount_usd {
+        let approve = sqlx::query_as(APPROVE_BUDGET).bind(id).bind(amount);
+        return approve.bind(&decision.comment).fetch_one(db).await;
+    }
     sqlx::query_as(DECIDE)
         .bind(id)
         .bind(decision.decision.as_str())

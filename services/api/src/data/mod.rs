@@ -40,5 +40,7 @@ pub mod task_logs;
 pub mod task_tokens;
 pub mod tasks;
 pub mod telegram;
+pub mod tool_calls;
+pub mod tools;
 pub mod webhooks;
 pub mod workflows;

@@ -34,7 +34,7 @@ impl<T: DeserializeOwned + Validate> FromRequest<AppState> for Change<T> {
         let (mut parts, raw_body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, state).await?;
         let target = format!("{} {}\n", parts.method, parts.uri);
-        let bytes = body::read(raw_body, Bounds::USUAL).await?;
+        let bytes = body::read(raw_body, Bounds::mebibytes(T::BODY_MEBIBYTES)).await?;
         let key = IdempotencyKey::of(&parts.headers, &target, &bytes)?;
         let refusal = match body::parse(&parts.headers, &bytes) {
             Ok(body) => return Ok(Self::new(session, key, body, &bytes)),

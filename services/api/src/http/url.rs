@@ -14,6 +14,9 @@ pub struct Id(pub Uuid);
 /// The `{hold_id}` of a path.
 pub struct HoldId(pub Uuid);
 
+/// The `{call_id}` of a path.
+pub struct CallId(pub Uuid);
+
 /// The `{charge_id}` of a path.
 pub struct ChargeId(pub Uuid);
 
@@ -43,6 +46,14 @@ impl<S: Send + Sync> FromRequestParts<S> for HoldId {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
         named_id(parts, state, "hold_id").await.map(Self)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for CallId {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
+        named_id(parts, state, "call_id").await.map(Self)
     }
 }
 

@@ -27,16 +27,20 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// No endpoint takes more; a task's payload is smaller still.
-    pub const USUAL: Self = Self {
-        kept: MEBIBYTE,
-        read: MEBIBYTE + DISCARDED_BYTES,
-    };
+    /// Only tool calls take more; a task's payload is smaller still.
+    pub const USUAL: Self = Self::mebibytes(1);
     /// Names and passwords.
     pub const SIGN_IN: Self = Self {
         kept: 16 * 1024,
         read: 16 * 1024 + DISCARDED_BYTES,
     };
+
+    pub const fn mebibytes(count: usize) -> Self {
+        Self {
+            kept: count * MEBIBYTE,
+            read: count * MEBIBYTE + DISCARDED_BYTES,
+        }
+    }
 }
 
 /// The body of an endpoint that takes none: nothing, or an empty object.

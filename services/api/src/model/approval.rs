@@ -291,6 +291,8 @@ pub struct Decision {
     pub service_id: Option<Uuid>,
     /// Only with `delegate`: the supervisor who votes instead.
     pub delegate_to: Option<Uuid>,
+    /// Only with `approve`, for a budget request: the amount to approve instead.
+    pub amount_usd: Option<Usd>,
 }
 
 impl ActionKind {
@@ -371,6 +373,10 @@ impl Validate for Use {
 
 impl Validate for Decision {
     fn validate(&self) -> ApiResult<()> {
+        if self.amount_usd.is_some() && self.decision != Vote::Approve {
+            let detail = "amount_usd applies only to the decision approve";
+            return Err(ApiError::invalid("amount_usd", detail));
+        }
         if (self.decision == Vote::Substitute) != self.service_id.is_some() {
             let detail = "service_id must be given with decision substitute and with no other";
             return Err(ApiError::invalid("service_id", detail));

@@ -45,6 +45,8 @@ pub mod task;
 pub mod task_log;
 pub mod task_token;
 pub mod telegram;
+pub mod tool;
+pub mod tool_call;
 mod validate;
 pub mod workflow;
 

@@ -234,6 +234,18 @@ pub struct Why {
     pub approval_id: Option<Uuid>,
     /// Since when no live agent could take it (RFC 3339).
     pub starved_since: Option<String>,
+    /// The last five attempts that paid again for model calls of an earlier attempt.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replay_misses: Vec<ReplayMiss>,
+}
+
+/// Where an attempt's model calls stopped being replayed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ReplayMiss {
+    pub attempt: i32,
+    /// The first model call that was paid again.
+    pub call_id: Uuid,
+    pub explanation: String,
 }
 
 /// Something that can unblock a task.

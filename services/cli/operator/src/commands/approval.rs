@@ -37,6 +37,9 @@ pub struct Inbox {
 #[derive(Debug, Args)]
 pub struct Approve {
     id: GivenId,
+    /// For a budget request: approve this many dollars instead
+    #[arg(long, value_name = "USD")]
+    amount: Option<Decimal>,
     /// Comment stored with the vote
     #[arg(long, value_parser = comment)]
     comment: Option<String>,
@@ -73,6 +76,7 @@ struct Decision<'a> {
     name: &'static str,
     comment: Option<&'a str>,
     delegate_to: Option<Uuid>,
+    amount: Option<Decimal>,
 }
 
 fn comment(text: &str) -> Result<String, String> {
@@ -105,7 +109,8 @@ struct Waiting {
 const WAITING: &str = "
     select a.id, a.subject::text, a.subject_id,
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
-           a.action, a.cost_usd, jsonb_pretty(devart.readable_json(a.detail)) as detail,
+           a.action, coalesce(a.cost_usd, (a.detail ->> 'needed_usd')::numeric) as cost_usd,
+           jsonb_pretty(devart.readable_json(a.detail)) as detail,
            a.preconditions, a.quorum, a.expires_at, t.description::text,
            t.required_capabilities::text[] as required_capabilities,
            t.estimated_cost_usd::numeric, s.name::text as service,
@@ -182,6 +187,7 @@ pub async fn approve(it: &Approve) -> Result<()> {
         approval: &it.id,
         name: "approve",
         comment: it.comment.as_deref(),
+        amount: it.amount,
         delegate_to: None,
     };
     decide(&decision, it.voter.person.as_deref()).await
@@ -202,6 +208,7 @@ async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
         approval: &it.id,
         name,
         comment: Some(&it.why),
+        amount: None,
         delegate_to: None,
     };
     decide(&decision, it.voter.person.as_deref()).await
@@ -227,6 +234,7 @@ pub async fn delegate(it: &Delegate) -> Result<()> {
         name: "delegate",
         comment: None,
         delegate_to: Some(to),
+        amount: None,
     };
     decide(&decision, it.person.as_deref()).await
 }
@@ -249,12 +257,15 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
         "select d.status::text, (
              select count(*) from devart.approval_votes v where v.approval_id = d.id and v.approve
          ), d.quorum, d.is_own_request
-         from devart.decide_approval($1, $2, $3, delegate_to => $4) d",
+         from unnest(array[case when $5::numeric is null
+             then devart.decide_approval($1, $2, $3, delegate_to => $4)
+             else devart.approve_budget($1, $5, $3) end]) d",
     )
     .bind(approval_id)
     .bind(decision.name)
     .bind(decision.comment)
     .bind(decision.delegate_to)
+    .bind(decision.amount)
     .fetch_one(&mut *transaction)
     .await
     .map_err(refusal)?;
@@ -339,8 +350,10 @@ impl Waiting {
         });
         let (votes, quorum) = (self.votes, self.quorum);
         let origin = origin(self.is_from_outside);
+        let amount = self.cost_usd.filter(|_| self.subject == "budget");
+        let amount = amount.map_or_else(String::new, |usd| format!(" of ${}", usd.normalize()));
         say!(
-            "{} {}, {votes} of {quorum}{until}{origin}",
+            "{} {}{amount}, {votes} of {quorum}{until}{origin}",
             self.id,
             self.subject
         );

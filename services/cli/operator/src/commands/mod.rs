@@ -22,6 +22,7 @@ pub mod stop;
 pub mod task;
 pub mod telegram;
 pub mod token;
+pub mod tool;
 pub mod user;
 pub mod why;
 pub mod workflow;

@@ -45,6 +45,8 @@ struct Answer {
     until: Option<String>,
     movers: Vec<Mover>,
     approval_id: Option<Uuid>,
+    #[serde(default)]
+    replay_misses: Vec<Value>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -156,6 +158,9 @@ impl Answer {
         lines.extend(self.movers.iter().map(Mover::line));
         let approval = self.approval_id.map(|id| format!("  approval {id}"));
         lines.extend(approval);
+        for miss in &self.replay_misses {
+            lines.push(output::one_line(&table::plain(&miss["explanation"])));
+        }
         lines
     }
 }

@@ -55,6 +55,7 @@ pub(super) async fn decide(
         "decision": decision.name,
         "comment": decision.comment,
         "delegate_to": decision.delegate_to,
+        "amount_usd": decision.amount.map(crate::table::number),
     }));
     let path = format!("/api/approvals/{id}/decision");
     let approval = match remote.post(&path, &body).await {
@@ -111,7 +112,7 @@ fn waiting(item: &Value) -> Result<Waiting> {
         title: optional(&item["title"]),
         summary: optional(&approval["summary"]),
         action: optional(&approval["action"]).map(String::into_bytes),
-        cost_usd: decimal(&approval["cost_usd"]),
+        cost_usd: decimal(&approval["cost_usd"]).or(decimal(&approval["detail"]["needed_usd"])),
         detail: pretty(&approval["detail"]),
         preconditions: serde_json::from_value(approval["preconditions"].clone())?,
         votes: serde_json::from_value(item["votes"].clone())?,

@@ -1,0 +1,125 @@
+//! Calls of function tools and of tool servers.
+
+use serde::{Deserialize, Serialize};
+use sqlx::FromRow;
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+use super::Validate;
+use super::json::StorableText;
+use super::scalar::{Timestamp, Usd};
+use super::step::StepEffect;
+
+/// Room for 1 MiB of JSON text that is escaped again as a string.
+const BODY_MEBIBYTES: usize = 4;
+
+/// A call of a function tool that an agent is about to make.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewToolCall {
+    pub lease_token: Uuid,
+    #[schema(max_length = 128)]
+    pub tool: String,
+    /// The JSON text of an object, with sorted keys and no spaces; at most 1 MiB.
+    pub arguments: String,
+    /// The call's number among this attempt's calls with the same tool and arguments.
+    #[schema(minimum = 1)]
+    pub occurrence: i32,
+    #[serde(default)]
+    pub effect: StepEffect,
+    /// Whether a user must approve the call. Implies the effect `once`.
+    #[serde(default)]
+    pub approval: bool,
+}
+
+impl Validate for NewToolCall {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+}
+
+/// Whether to run a tool.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ToolCallPermit {
+    /// `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
+    /// give `error` to the model. `busy`: repeat the request when the task's other steps have
+    /// finished. `waiting`: the task awaits approval, and the lease has ended.
+    pub verdict: String,
+    pub call_id: Option<Uuid>,
+    pub result: Option<String>,
+    pub error: Option<String>,
+    pub approval_id: Option<Uuid>,
+}
+
+/// The result or error of a function tool.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ToolCallEnd {
+    pub lease_token: Uuid,
+    /// JSON text, at most 1 MiB. A replay returns it unchanged.
+    pub result: Option<String>,
+    /// Cut at 10,000 characters.
+    #[schema(value_type = Option<String>)]
+    pub error: Option<StorableText>,
+}
+
+impl Validate for ToolCallEnd {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+}
+
+/// How a tool call ended.
+#[derive(Debug, Clone, Copy, Serialize, sqlx::Type, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[sqlx(type_name = "text", rename_all = "snake_case")]
+pub enum ToolCallOutcome {
+    Running,
+    Succeeded,
+    Failed,
+    /// It was interrupted, and may have run.
+    Unknown,
+    /// It suspended the task for approval. A later attempt makes the call again.
+    Waiting,
+    /// An approver rejected it, or the request expired.
+    Rejected,
+    /// devart did not send it; `error` says why.
+    Refused,
+}
+
+/// The record of a tool call.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ToolCall {
+    pub id: Uuid,
+    pub task_id: Option<Uuid>,
+    pub attempt: Option<i32>,
+    pub agent_id: Option<Uuid>,
+    /// Null for a function tool.
+    pub server: Option<String>,
+    pub tool: String,
+    /// JSON text.
+    pub arguments: Option<String>,
+    /// JSON text. From a tool server, it is MCP's `CallToolResult`.
+    pub result: Option<String>,
+    /// The list cut `arguments` or `result` at 4,000 characters.
+    pub truncated: bool,
+    pub error: Option<String>,
+    #[schema(value_type = StepEffect)]
+    pub effect: String,
+    pub outcome: ToolCallOutcome,
+    /// The tool did not run; the outcome is that of `replay_of`.
+    pub replayed: bool,
+    pub replay_of: Option<Uuid>,
+    pub approval_id: Option<Uuid>,
+    pub cost_usd: Option<Usd>,
+    pub created_at: Timestamp,
+    pub finished_at: Option<Timestamp>,
+}
+
+/// Which calls to list.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ToolCallFilter {
+    pub task_id: Option<Uuid>,
+    #[param(minimum = 1, maximum = 200, default = 50)]
+    pub limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    pub cursor: Option<Uuid>,
+}

@@ -1,0 +1,104 @@
+//! `devart tool`: the tools of the gateway's MCP servers, and the rules for them.
+
+use anyhow::{Context, Result};
+use clap::{Args, Subcommand};
+use devart_common::output::one_line;
+use serde_json::{Value, json};
+
+use crate::remote::Remote;
+use crate::table::{Column, Format, plain};
+
+const TOOLS: &[Column] = &[
+    ("SERVER", "server"),
+    ("TOOL", "name"),
+    ("EFFECT", "effect"),
+    ("ACTION", "action"),
+    ("RULE", "rule"),
+];
+const RULES: &[Column] = &[("PATTERN", "pattern"), ("ACTION", "action")];
+
+/// What can be done with tools.
+#[derive(Debug, Subcommand)]
+pub enum Tool {
+    /// List the tools, each with the action that applies
+    List(Format),
+    /// List the rules
+    Rules(Format),
+    /// Let matching tools run without approval
+    Allow(Pattern),
+    /// Require approval for each call of matching tools
+    Ask(Pattern),
+    /// Hide matching tools and refuse their calls
+    Deny(Pattern),
+    /// Remove a rule
+    Reset(Pattern),
+}
+
+/// Which tools.
+#[derive(Debug, Args)]
+pub struct Pattern {
+    /// SERVER/TOOL, in which * matches any text, such as 'github/create_*'
+    pattern: String,
+}
+
+/// Runs the command through the API.
+pub async fn run(command: Tool) -> Result<()> {
+    match command {
+        Tool::List(format) => list(format).await,
+        Tool::Rules(format) => {
+            let catalog = Remote::to_read().await?.get("/api/tools").await?;
+            let advice = "No rules. Read-only tools are allowed, and all others need approval.";
+            format.list(items(&catalog, "rules"), RULES, advice);
+            Ok(())
+        }
+        Tool::Allow(it) => set(&it.pattern, "allow").await,
+        Tool::Ask(it) => set(&it.pattern, "ask").await,
+        Tool::Deny(it) => set(&it.pattern, "deny").await,
+        Tool::Reset(it) => reset(&it.pattern).await,
+    }
+}
+
+async fn list(format: Format) -> Result<()> {
+    let catalog = Remote::to_read().await?.get("/api/tools").await?;
+    let advice = "No tools. Set GATEWAY_MCP_CONFIG to a file that lists your MCP servers.";
+    format.list(items(&catalog, "tools"), TOOLS, advice);
+    for server in items(&catalog, "servers") {
+        if let Some(error) = server["last_error"].as_str().filter(|_| !format.json) {
+            say!(
+                "The server {} is unavailable: {}",
+                plain(&server["name"]),
+                one_line(error)
+            );
+        }
+    }
+    Ok(())
+}
+
+async fn set(pattern: &str, action: &str) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let rule = json!({"pattern": pattern, "action": action});
+    remote.put("/api/tool-rules", &rule).await?;
+    let mut tools = items(&remote.get("/api/tools").await?, "tools");
+    tools.retain(|tool| tool["rule"] == pattern);
+    say!("Saved the rule.");
+    let advice = "It applies to no tool at present. See `devart tool list`.";
+    Format { json: false }.list(tools, TOOLS, advice);
+    Ok(())
+}
+
+async fn reset(pattern: &str) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let rules = items(&remote.get("/api/tools").await?, "rules");
+    let rule = rules.iter().find(|rule| rule["pattern"] == pattern);
+    let rule = rule
+        .with_context(|| format!("No rule has the pattern {pattern}. See `devart tool rules`."))?;
+    remote
+        .delete(&format!("/api/tool-rules/{}", plain(&rule["id"])))
+        .await?;
+    say!("Removed the rule.");
+    Ok(())
+}
+
+fn items(catalog: &Value, list: &str) -> Vec<Value> {
+    catalog[list].as_array().cloned().unwrap_or_default()
+}
