@@ -42,7 +42,7 @@ mod devart_private {
         let work = Work::of_a_call(&look);
         Ok(match expression::condition(condition, &facts, &work) {
             Ok(true) => None,
-            Ok(false) => Some("it is not so".to_owned()),
+            Ok(false) => Some("it is false".to_owned()),
             Err(error) => Some(error.to_string()),
         })
     }
@@ -67,7 +67,7 @@ fn about_facts(condition: &str) -> Result<(), String> {
         Some(path) => {
             let path: String = path.chars().take(100).collect();
             Err(format!(
-                "can be about task, services and now, not about {path}"
+                "may refer only to task, services and now, not to {path}"
             ))
         }
         None => expression::check_precondition(condition).map_err(told),

@@ -198,7 +198,9 @@ fn agents_claims() -> Result<Option<Claims>, Error> {
         Kind::Operator => Ok(None),
         Kind::Agent => {
             let claims = Claims::of_request().map(Some);
-            claims.ok_or(Error::Forbidden("the request's claims name no agent"))
+            claims.ok_or(Error::Forbidden(
+                "the request's claims do not identify an agent",
+            ))
         }
         Kind::Person | Kind::Anonymous | Kind::Stranger => {
             Err(Error::Forbidden("only agents may do this"))

@@ -1,7 +1,7 @@
 //! One error enum, and the standard SQLSTATE that each case gives to the caller.
 //!
-//! An error that is about an argument has two readers: people read the message, which begins with
-//! the argument's name, and programs the DETAIL, which is JSON: `{"field": "<name>"}`.
+//! An error that is about an argument has two readers: users read the message (see
+//! [`ArgumentError`]), and programs the DETAIL, which is JSON: `{"field": "<name>"}`.
 
 use std::borrow::Cow;
 
@@ -33,34 +33,34 @@ pub enum Error {
 }
 
 impl Error {
-    /// [`Error::NotFound`]: the message is `field` and then `problem`.
+    /// [`Error::NotFound`] for the argument `field`.
     pub fn not_found(field: &'static str, problem: impl Into<Cow<'static, str>>) -> Self {
         Error::NotFound(ArgumentError::new(field, problem))
     }
 
-    /// [`Error::InvalidArgument`]: the message is `field` and then `problem`.
+    /// [`Error::InvalidArgument`] for the argument `field`.
     pub fn invalid(field: &'static str, problem: impl Into<Cow<'static, str>>) -> Self {
         Error::InvalidArgument(ArgumentError::new(field, problem))
     }
 
-    /// [`Error::WrongState`]: the message is `field` and then `problem`.
+    /// [`Error::WrongState`] for the argument `field`.
     pub fn wrong_state(field: &'static str, problem: impl Into<Cow<'static, str>>) -> Self {
         Error::WrongState(ArgumentError::new(field, problem))
     }
 
-    /// [`Error::BrokenRule`]: the message is `field` and then `problem`.
+    /// [`Error::BrokenRule`] for the argument `field`.
     pub fn broken_rule(field: &'static str, problem: impl Into<Cow<'static, str>>) -> Self {
         Error::BrokenRule(ArgumentError::new(field, problem))
     }
 
-    /// [`Error::LeaseLost`]: the message is `lease_token` and then `problem`.
+    /// [`Error::LeaseLost`] for the argument `lease_token`.
     pub fn lease_lost(problem: impl Into<Cow<'static, str>>) -> Self {
         Error::LeaseLost(ArgumentError::new("lease_token", problem))
     }
 
     /// [`Error::SessionEnded`].
     pub fn session_ended() -> Self {
-        let problem = "names a session that has ended; sign in again";
+        let problem = "The session has ended. Sign in again.";
         Error::SessionEnded(ArgumentError::new("session_id", problem))
     }
 

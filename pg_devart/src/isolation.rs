@@ -41,7 +41,7 @@ pub fn require_same_by_now(question: &str, ids: [Option<Uuid>; 2]) {
     };
     let ask = || spi::connect(|session| spi::read_text(session, question, ids));
     if snapshot::with_own(ask) != snapshot::with_latest(ask) {
-        snapshot::refuse("could not serialize access: what allows this has changed meanwhile");
+        snapshot::refuse("could not serialize access due to a concurrent change of authorization");
     }
 }
 

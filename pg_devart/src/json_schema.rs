@@ -26,7 +26,7 @@ thread_local! {
 pub struct Misfit {
     /// Where in the value, to be put behind its name: `.pr.number`, or nothing.
     pub path: String,
-    /// The rest of the sentence: `must fit: ...`.
+    /// The rest of the sentence: `does not match the schema: ...`.
     pub problem: String,
     /// The same without what was given, for what may be a secret: errors are logged.
     pub rule: String,
@@ -36,7 +36,7 @@ pub struct Misfit {
 mod devart_private {
     use super::*;
 
-    /// What of a value does not fit a JSON Schema: {"path": ".2", "problem": "must fit: ..."}; null
+    /// What of a value does not fit a JSON Schema: {"path": ".2", "problem": "does not ..."}; null
     /// when all does.
     #[pg_extern(immutable, parallel_safe)]
     fn misfit(schema: RawJsonb, value: RawJsonb) -> Option<RawJsonb> {
@@ -131,7 +131,7 @@ fn misfit_of(error: &ValidationError) -> Misfit {
         ValidationErrorKind::FalseSchema => {
             "must have only the properties that its schema declares".to_owned()
         }
-        _ => format!("must fit: {told}"),
+        _ => format!("does not match the schema: {told}"),
     };
     Misfit {
         path: error.instance_path().as_str().replace('/', "."),

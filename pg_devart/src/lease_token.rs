@@ -47,7 +47,8 @@ fn read(session: &Session) -> Aes256 {
         ereport!(
             ERROR,
             PgSqlErrorCode::ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-            "the key of lease tokens is gone: insert into devart_private.lease_key default values"
+            "the signing key for lease tokens is missing; run: insert into \
+             devart_private.lease_key default values"
         );
     };
     Aes256::new_from_slice(&secret).expect("a constraint says how long it is")

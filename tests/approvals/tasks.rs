@@ -77,7 +77,7 @@ async fn nothing_is_rejected_without_a_reason_which_its_task_keeps() -> Result<(
         let reject = format!("select devart.decide_approval('{approval_id}', 'reject', {silence})");
         let refused = run_sql(&mut session, reject).await;
         assert_eq!(sqlstate(&refused), "22023", "{silence}");
-        assert_eq!(refusal(refused), "comment must say why");
+        assert_eq!(refusal(refused), "comment must give a reason");
     }
     assert_eq!(
         decide(&mut session, approval_id, "reject").await?,

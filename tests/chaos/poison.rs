@@ -95,7 +95,7 @@ impl Kind {
     /// What becomes of it, and a part of the reason that is told.
     fn fate(self) -> (&'static str, &'static str) {
         match self {
-            Kind::Payload(_) => ("FAILED", "cannot be handed out: its payload must not"),
+            Kind::Payload(_) => ("FAILED", "cannot be claimed: its payload must not"),
             Kind::Estimate => ("FAILED", "its estimated cost cannot be reserved"),
             Kind::Endless => ("FAILED", "run_at must be a time from 1970 to 2999"),
             Kind::Message(_, reason) => ("BURIED", reason),

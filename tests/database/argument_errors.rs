@@ -7,47 +7,60 @@ use sqlx::postgres::PgDatabaseError;
 use crate::support::Database;
 use crate::support::sources;
 
-/// Calls that are refused, with the argument at fault.
-const REFUSED: &[(&str, &str)] = &[
-    ("select devart.create_tasks('{}')", "tasks"),
+/// Calls that are refused, with the argument at fault and the start of the message.
+const REFUSED: &[(&str, &str, &str)] = &[
+    ("select devart.create_tasks('{}')", "tasks", "tasks"),
     (
         r#"select devart.create_tasks('[{"title": "t", "needs_approval": true}]')"#,
+        "tasks",
         "tasks",
     ),
     (
         "select devart.update_task(devart.uuid_v7(), '{\"status\": 1}')",
         "status",
+        "status",
     ),
-    ("select devart.cancel_task(devart.uuid_v7())", "task_id"),
+    (
+        "select devart.cancel_task(devart.uuid_v7())",
+        "task_id",
+        "No task has the id ",
+    ),
     (
         "select devart.set_setting('max_rescues', '\"many\"')",
         "value",
+        "value",
     ),
-    ("select devart.set_setting('no_setting', '1')", "key"),
+    ("select devart.set_setting('no_setting', '1')", "key", "key"),
     (
         "insert into devart.service_registry (name, time_zone) values ('s', 'Mars')",
+        "time_zone",
         "time_zone",
     ),
     (
         "insert into devart.budgets (scope, scope_id, budget_usd, time_zone)
          values ('agent', devart.uuid_v7(), 1, 'Mars')",
         "time_zone",
+        "time_zone",
     ),
     (
         "select devart.increase_budget(devart.uuid_v7())",
         "amount_usd",
+        "Specify exactly one of amount_usd",
     ),
     (
         "select devart.decide_approval(devart.uuid_v7(), 'maybe')",
+        "decision",
         "decision",
     ),
     (
         "select devart.decide_approval(devart.uuid_v7(), 'approve')",
         "approval_id",
+        "No approval has the id ",
     ),
     (
         "select devart.create_task('one', idempotency_key => 'k');
          select devart.create_task('another', idempotency_key => 'k')",
+        "idempotency_key",
         "idempotency_key",
     ),
 ];
@@ -55,7 +68,7 @@ const REFUSED: &[(&str, &str)] = &[
 #[tokio::test]
 async fn a_refusal_names_the_argument_in_its_detail() -> Result<()> {
     let db = Database::create().await?;
-    for (call, field) in REFUSED {
+    for (call, field, start) in REFUSED {
         let error = sqlx::raw_sql(*call)
             .execute(&db.owner)
             .await
@@ -67,7 +80,7 @@ async fn a_refusal_names_the_argument_in_its_detail() -> Result<()> {
         let detail: Value = serde_json::from_str(error.detail().unwrap_or_default())
             .with_context(|| format!("{call}: {error:?}"))?;
         assert_eq!(detail, json!({"field": field}), "{call}");
-        assert!(error.message().starts_with(field), "{call}: {error}");
+        assert!(error.message().starts_with(start), "{call}: {error}");
     }
     Ok(())
 }

@@ -113,36 +113,42 @@ async fn what_an_argument_does_not_name_or_not_any_more_is_told_by_its_name() ->
     let db = Database::create().await?;
     let task = create(&db.owner, json!({"title": "waits"})).await?;
     let id = Uuid::nil();
-    for (statement, sqlstate, field) in [
+    for (statement, sqlstate, field, expected) in [
         (
             format!("select devart.claim_next_task('{id}')"),
             "P0002",
             "agent_id",
+            format!("No agent has the id {id}."),
         ),
         (
             format!("select devart.agent_heartbeat('{id}')"),
             "P0002",
             "agent_id",
+            format!("No agent has the id {id}."),
         ),
         (
             format!("select devart.complete_task('{id}', '{id}')"),
             "P0002",
             "task_id",
+            format!("No task has the id {id}."),
         ),
         (
             format!("select devart.complete_task('{task}', '{id}')"),
             "55P03",
             "lease_token",
+            "lease_token is not the current lease".to_owned(),
         ),
         (
             format!("select devart.settle_charge('{id}', 1)"),
             "P0002",
             "hold_id",
+            format!("No hold has the id {id}."),
         ),
         (
             format!("select devart.charge_service('{id}', 1)"),
             "P0002",
             "service_id",
+            format!("No service has the id {id}."),
         ),
     ] {
         let (code, message, detail) = refusal(&db.owner, &statement).await?;
@@ -150,7 +156,7 @@ async fn what_an_argument_does_not_name_or_not_any_more_is_told_by_its_name() ->
             (code.as_str(), detail),
             (sqlstate, Some(json!({"field": field})))
         );
-        assert!(message.starts_with(&format!("{field} ")), "{message}");
+        assert!(message.starts_with(&expected), "{message}");
     }
     Ok(())
 }

@@ -33,20 +33,36 @@ async fn each_setting_says_what_it_may_be_and_counts_and_its_default_is_that() -
 async fn what_is_wrong_with_a_value_is_named_by_its_place() -> Result<()> {
     let db = Database::create().await?;
     for (key, value, told) in [
-        ("max_rescues", json!(0), "value must fit: 0 is less than"),
+        (
+            "max_rescues",
+            json!(0),
+            "value does not match the schema: 0 is less than",
+        ),
         (
             "max_rescues",
             json!(1.5),
-            "value must fit: 1.5 is not of type",
+            "value does not match the schema: 1.5 is not of type",
         ),
-        ("sign_up_open", json!("yes"), "value must fit: "),
-        ("new_user_role", json!("admin"), "value must fit: "),
+        (
+            "sign_up_open",
+            json!("yes"),
+            "value does not match the schema: ",
+        ),
+        (
+            "new_user_role",
+            json!("admin"),
+            "value does not match the schema: ",
+        ),
         (
             "new_user_domains",
             json!(["example.org", "no domain"]),
-            "value.1 must fit: ",
+            "value.1 does not match the schema: ",
         ),
-        ("outbox_topics", json!(["a.b", 7]), "value.1 must fit: "),
+        (
+            "outbox_topics",
+            json!(["a.b", 7]),
+            "value.1 does not match the schema: ",
+        ),
     ] {
         let refused = refusal(db.set(key, value).await);
         assert!(refused.starts_with(told), "{refused}");
@@ -136,7 +152,11 @@ async fn the_command_lists_changes_and_resets() -> Result<()> {
     let db = Database::create().await?;
     for (arguments, succeeds, expected) in [
         ("", true, "lease_seconds = 60 seconds\n"),
-        ("set lease_seconds -1", false, "value must fit: -1"),
+        (
+            "set lease_seconds -1",
+            false,
+            "value does not match the schema: -1",
+        ),
         (
             "set lease_seconds 90",
             true,

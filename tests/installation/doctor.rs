@@ -143,7 +143,10 @@ async fn sandboxes_are_forbidden(clone: &Clone) -> Result<()> {
     }
     let found = clone.found("isolation").await;
     let log = clone.must(found.command())?;
-    ensure!(log.contains("this machine can make none"), "{log}");
+    ensure!(
+        log.contains("this machine cannot create sandboxes"),
+        "{log}"
+    );
     Ok(())
 }
 

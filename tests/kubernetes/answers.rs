@@ -110,7 +110,7 @@ async fn a_restart_of_the_api_server_is_waited_out() -> Result<()> {
     let meanwhile = world.request(json!({})).await?;
     eventually("people are told", async || {
         let trouble = world.trouble().await.ok()??;
-        trouble.contains("does not answer").then_some(())
+        trouble.contains("is not responding").then_some(())
     })
     .await;
     assert!(world.request(json!({})).await.is_err());

@@ -34,7 +34,7 @@ async fn no_name_leads_into_the_cluster_or_what_is_around_it() -> Result<()> {
         let id = world.request(json!({"egress": egress})).await?;
         let row = world.becomes(id, "FAILED").await;
         let reason = row["phase_reason"].as_str().unwrap_or_default();
-        assert!(reason.contains("is not on the internet"), "{row}");
+        assert!(reason.contains("is not a public address"), "{row}");
     }
     world.until_nothing_is_left().await;
     // Who lists the address, too, has seen where it leads.
@@ -58,7 +58,7 @@ async fn a_name_that_leads_elsewhere_later_is_judged_anew() -> Result<()> {
     world.until_only_files_are_left(id).await;
     hosts.change("10.0.0.1 partner.example")?;
     world.resume(id).await?;
-    world.says(id, "partner.example leads to 10.0.0.1").await;
+    world.says(id, "partner.example resolves to 10.0.0.1").await;
     // Nothing was opened, and its files wait for better times.
     assert_eq!(world.left().await?, [id.to_string()]);
     hosts.change("203.0.113.8 partner.example")?;

@@ -49,7 +49,7 @@ async fn without_what_guards_them_no_sandbox_is_made() -> Result<()> {
     let url = world.cluster.servers.url();
     let _bridge = Bridge::start(&world, &url, &[]).await?;
     world
-        .refuses_with("has no NetworkPolicy that denies everything")
+        .refuses_with("has no NetworkPolicy that denies all ingress and egress")
         .await;
     world
         .refuses_with("kubectl apply -k services/deploy/kubernetes")
@@ -67,7 +67,10 @@ async fn what_the_cluster_refuses_is_told_and_what_may_pass_is_tried_again() -> 
         let _bridge = world.bridge().await?;
         for (wishes, words) in [
             (json!({"runtime_class": "nobody-has-it"}), "nobody-has-it"),
-            (json!({"image": "host"}), "sandboxes are in a cluster here"),
+            (
+                json!({"image": "host"}),
+                "host is not available in a cluster",
+            ),
         ] {
             let id = world.request(wishes).await?;
             let row = world.becomes(id, "FAILED").await;
@@ -134,7 +137,7 @@ async fn the_bridge_of_a_copy_of_the_database_leaves_all_as_it_is() -> Result<()
     world.sign(json!("the first")).await?;
     let _of_the_copy = Bridge::start(&world, &world.cluster.servers.url(), &[]).await?;
     let story = async {
-        world.refuses_with("a copy of this database").await;
+        world.refuses_with("A copy of this database").await;
         world.terminate(id).await
     };
     tokio::select! {
@@ -164,7 +167,7 @@ async fn who_has_just_signed_still_sees_that_the_bridge_of_a_copy_has_taken_over
     world.pods().create(&Default::default(), &theirs).await?;
     eventually("it says so", async || {
         let trouble = world.trouble().await.ok()??;
-        trouble.contains("a copy of this database").then_some(())
+        trouble.contains("A copy of this database").then_some(())
     })
     .await;
     let theirs = world.pods().get(&name).await?;
@@ -179,7 +182,7 @@ async fn whether_policies_are_enforced_is_found_out_once_and_told() -> Result<()
         .bridge_with(&[("KUBERNETES_PROBE_IMAGE", "tests/any")])
         .await?;
     world.until_policies_are_tried().await;
-    world.enforces("only the one that a policy lets out").await;
+    world.enforces("only the one allowed by a policy").await;
     let policies: Api<NetworkPolicy> = Api::namespaced(world.client.clone(), &world.namespace);
     eventually("the probe is gone", async || {
         let pods = world.pods().list(&Default::default()).await.ok()?;
@@ -218,7 +221,7 @@ async fn policies_of_people_that_open_more_are_named() -> Result<()> {
     policies.create(&Default::default(), &wide).await?;
     let _bridge = world.bridge().await?;
     world
-        .enforces("opened by other policies of the namespace: for-debugging")
+        .enforces("Other policies in the namespace allow additional traffic: for-debugging")
         .await;
     Ok(())
 }

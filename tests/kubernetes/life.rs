@@ -35,7 +35,7 @@ async fn it_is_admitted_under_the_strictest_standard_and_is_as_it_was_asked_for(
         assert!(
             row["enforced"]
                 .as_str()
-                .is_some_and(|it| it.contains("a pod without any rights"))
+                .is_some_and(|it| it.contains("an unprivileged pod"))
         );
 
         let pod = json!(world.pods().get(&id.to_string()).await?);
@@ -189,7 +189,7 @@ async fn why_agent_sandbox_makes_no_pod_is_told_and_nothing_stays_behind() -> Re
     let _bridge = world.bridge().await?;
     let id = world.request(json!({"image": UNMADE_IMAGE})).await?;
     world
-        .says(id, "agent-sandbox has made no pod for it yet: Error seen")
+        .says(id, "agent-sandbox has not created its pod yet: Error seen")
         .await;
     assert_eq!(world.left().await?, [id.to_string()]);
     world.terminate(id).await?;

@@ -68,7 +68,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
         (
             "publish wrong.yaml acme/wrong@1.0.0",
             false,
-            "wrong.yaml, line 2: image must fit",
+            "wrong.yaml, line 2: image does not match the schema",
         ),
         (
             "search hello",

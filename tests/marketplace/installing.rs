@@ -125,13 +125,16 @@ async fn an_agent_is_registered_with_what_it_can_do_and_its_configuration() -> R
             .await
     };
     for (configuration, told) in [
-        (json!({}), "configuration must fit"),
+        (json!({}), "configuration does not match the schema"),
         // Without what was given, which may be a secret: Postgres logs this.
         (
             json!({"model": 7}),
-            "configuration.model must fit: value is not of type",
+            "configuration.model does not match the schema: value is not of type",
         ),
-        (json!({"model": "m", "deep": 1}), "configuration must fit"),
+        (
+            json!({"model": "m", "deep": 1}),
+            "configuration does not match the schema",
+        ),
     ] {
         let refused = refusal(install("r", configuration).await);
         assert!(refused.starts_with(told), "{refused}");

@@ -64,45 +64,45 @@ async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
         (
             "WORKFLOW",
             flow(json!({"service": "gpt"})),
-            "templates.a.service names no service: gpt",
+            "templates.a.service refers to an unknown service: gpt",
         ),
-        ("AGENT", json!({}), "manifest must fit"),
+        ("AGENT", json!({}), "manifest does not match the schema"),
         (
             "AGENT",
             json!({"capabilities": []}),
-            "image must be given, or repository",
+            "image or repository must be given",
         ),
         (
             "AGENT",
             json!({"capabilities": [], "image": "agent:latest"}),
-            "image must fit",
+            "image does not match the schema",
         ),
         (
             "AGENT",
             agent(json!({"repository": repository(&"a".repeat(40))})),
-            "image must be given, or repository, and not both",
+            "image or repository must be given, but not both",
         ),
         (
             "AGENT",
             json!({"capabilities": [], "repository": repository("main")}),
-            "repository.digest must fit",
+            "repository.digest does not match the schema",
         ),
         (
             "AGENT",
             json!({"capabilities": [], "repository": {
                 "url": "https://a-token@example.org/r.git", "digest": "a".repeat(40),
             }}),
-            "repository.url must fit",
+            "repository.url does not match the schema",
         ),
         (
             "AGENT",
             agent(json!({"capabilities": ["a", 7]})),
-            "capabilities.1 must fit",
+            "capabilities.1 does not match the schema",
         ),
         (
             "AGENT",
             agent(json!({"services": ["gpt"]})),
-            "services names no service: gpt",
+            "services refers to an unknown service: gpt",
         ),
         (
             "AGENT",
@@ -120,12 +120,12 @@ async fn what_could_not_run_is_refused_by_its_place() -> Result<()> {
         (
             "AGENT",
             agent(json!({"configuration_schema": {"properties": {"a": {"$ref": "other.json"}}}})),
-            "configuration_schema must refer to its own parts",
+            "configuration_schema must use only local references",
         ),
         (
             "AGENT",
             agent(json!({"colour": "red"})),
-            "manifest must fit",
+            "manifest does not match the schema",
         ),
     ] {
         let refused = refusal(publish(&db.owner, ("a/b", "1.0.0", kind), manifest).await);
@@ -208,7 +208,7 @@ async fn all_versions_of_a_name_are_of_one_type() -> Result<()> {
     let second = publish(&db.owner, ("a/b", "2.0.0", "AGENT"), agent(json!({})));
     assert_eq!(
         refusal(second.await),
-        "type must be WORKFLOW, as that of the other versions"
+        "type must be WORKFLOW to match the other versions"
     );
     Ok(())
 }

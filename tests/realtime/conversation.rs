@@ -147,7 +147,7 @@ async fn what_cannot_be_followed_is_said_and_harms_nothing_else() -> Result<()> 
         ),
         (
             json!({"event": "*", "schema": "devart", "table": "tasks", "filter": "id=eq.1"}),
-            "does not fit",
+            "is not valid for its type",
         ),
     ];
     for (entry, said) in entries {

@@ -128,7 +128,7 @@ async fn whose_step_is_sent_back_is_told_why_and_may_take_another() -> Result<()
     let told = next(&db, &agent).await?;
     let refused = begin(&db.owner, &told, "pay", "once").await;
     assert_eq!(sqlstate(&refused), "55000");
-    assert!(refusal(refused).contains("sent back: because"));
+    assert!(refusal(refused).contains("sent back this step: because"));
     assert_eq!(
         begin(&db.owner, &told, "pay less", "once").await?.status,
         "RUNNING"

@@ -107,7 +107,7 @@ async fn nothing_is_settled_with_a_hold_of_another_task() -> Result<()> {
             .bind(hold)
             .execute(&db.owner)
             .await;
-    assert_eq!(refusal(saved), "hold_id names a hold for something else");
+    assert_eq!(refusal(saved), "The hold was reserved for other work.");
     audit(&db.owner).await;
     Ok(())
 }

@@ -355,7 +355,7 @@ async fn nobody_waits_for_nothing() -> Result<()> {
     let by_hand = sqlx::query("update devart.tasks set status = 'WAITING'")
         .execute(&db.owner)
         .await;
-    assert!(refusal(by_hand).starts_with("status is WAITING only for something"));
+    assert!(refusal(by_hand).starts_with("A task cannot be set to WAITING directly"));
     let made = sqlx::query("insert into devart.tasks (title, status) values ('t', 'WAITING')")
         .execute(&db.owner)
         .await;

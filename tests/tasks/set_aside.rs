@@ -61,7 +61,7 @@ async fn a_claim_sets_aside_what_nobody_could_read_and_hands_out_the_next() -> R
         assert_eq!(aside.status, "FAILED");
         let why = aside.last_error.context("the reason")?;
         assert!(
-            why.starts_with("cannot be handed out: its payload must not "),
+            why.starts_with("cannot be claimed: its payload must not "),
             "{why}"
         );
         assert_eq!(

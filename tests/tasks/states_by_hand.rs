@@ -60,7 +60,7 @@ async fn no_task_is_in_progress_without_a_lease_that_ends() -> Result<()> {
     ] {
         let refused = set(&db, id, &change).await;
         assert_eq!(sqlstate(&refused), "55000", "{change}");
-        assert!(refusal(refused).contains("status is IN_PROGRESS only under a lease"));
+        assert!(refusal(refused).contains("A task cannot be set to IN_PROGRESS directly"));
     }
     let insert = "insert into devart.tasks (title, status) values ('t', 'IN_PROGRESS')";
     let refused = run_sql(&mut db.session().await?, insert.to_owned()).await;
@@ -85,15 +85,15 @@ async fn no_trigger_of_others_leaves_a_task_that_nothing_moves_on() -> Result<()
     for (change, rule) in [
         (
             "status := 'SCHEDULED'",
-            "status is SCHEDULED only with run_at",
+            "A SCHEDULED task must have run_at.",
         ),
         (
             "status := 'IN_PROGRESS'",
-            "status is IN_PROGRESS only with lease_token and lease_expires_at",
+            "An IN_PROGRESS task must have lease_token and lease_expires_at.",
         ),
         (
             "status := 'WAITING'",
-            "status is WAITING only with a row in task_waits",
+            "A WAITING task must have a row in task_waits.",
         ),
     ] {
         let trigger = format!(

@@ -161,6 +161,6 @@ async fn the_command_stops_and_resumes() -> Result<()> {
     let output = devart(&db, &["pause", "task", &unknown])?;
     let said = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.contains("names no task"), "{said}");
+    assert!(said.contains("No task has the id"), "{said}");
     Ok(())
 }

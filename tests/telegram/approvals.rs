@@ -122,7 +122,7 @@ async fn a_button_that_says_no_says_why() -> Result<()> {
     it.telegram.tell(json!({"callback_query": {
         "id": "1", "from": {"id": person.number}, "data": data,
     }}));
-    assert_eq!(it.note(1).await, "❌ decide: comment must say why");
+    assert_eq!(it.note(1).await, "❌ decide: comment must give a reason");
     it.telegram
         .press(person.number, message.number, "too risky")?;
     assert_eq!(it.note(2).await, "❌ rejected");
@@ -365,7 +365,7 @@ async fn an_exact_action_is_shown_and_its_agent_is_told_why_not() -> Result<()> 
     it.message(GROUP, "a viewer decides nothing", refused).await;
     it.telegram
         .reply(person.number, message.number, "/reject")?;
-    let refused = |it: &Message| it.text.contains("must say why");
+    let refused = |it: &Message| it.text.contains("must give a reason");
     it.message(GROUP, "a word is wanted", refused).await;
     assert_eq!(status(&it.db.owner, task).await?, "AWAITING_APPROVAL");
     it.telegram

@@ -156,7 +156,7 @@ async fn what_is_not_there_or_not_understood_is_said() -> Result<()> {
     let asked = ["agent", "service", "run", "task"].map(|kind| async move {
         let (person, _) = it.linked("supervisor").await?;
         let refused = person.ask(&format!("/pause {kind} {nobody}")).await;
-        assert_eq!(refused, format!("❌ pause: id names no {kind}: {nobody}"));
+        assert_eq!(refused, format!("❌ pause: No {kind} has the id {nobody}."));
         let refused = person.ask(&format!("/resume {kind} {nobody}")).await;
         assert_eq!(refused, "that was not stopped");
         let usage = person.ask(&format!("/pause {kind} everything")).await;

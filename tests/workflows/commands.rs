@@ -117,7 +117,7 @@ async fn runs_and_schedules_are_managed_from_a_terminal() -> Result<()> {
         (
             &["workflow", "fork", run_id, "--from", "b"],
             false,
-            "no template: b",
+            "no task template with the key b",
         ),
         (&["workflow", "fork", run_id, "--from", "a"], true, "run "),
         (

@@ -62,15 +62,15 @@ async fn anything_but_a_list_fails_with_its_reason_and_is_not_retried() -> Resul
     for (files, reason) in [
         (
             json!("a"),
-            "read failed: for_each must give a list, not a text",
+            "read failed: for_each must evaluate to a list, not a text",
         ),
         (
             json!(null),
-            "read failed: for_each must give a list, not null",
+            "read failed: for_each must evaluate to a list, not null",
         ),
         (
             json!(vec![1; 1001]),
-            "read failed: for_each gives more elements than max_items allows: 1001 of 1000",
+            "read failed: for_each produces 1001 elements, but max_items is 1000",
         ),
     ] {
         let run_id = world.trigger(workflow_id, json!({"files": files})).await?;

@@ -25,7 +25,7 @@ async fn a_result_that_would_fill_the_memory_fails_its_run_only() -> Result<()> 
     let result = json!({"l": vec![0; 10_000], "text": "x".repeat(190_000)});
     world.finish("plan", result).await?;
     assert!(began.elapsed().as_secs() < SECONDS);
-    let reason = "each failed: for_each gives tasks of more than 16 MiB together";
+    let reason = "each failed: for_each produces more than 16 MiB of tasks";
     assert_eq!(
         world.status(run_id).await?,
         ("FAILED".to_owned(), Some(reason.to_owned()))
@@ -107,7 +107,7 @@ async fn what_reads_of_a_skipped_template_reads_null() -> Result<()> {
             ),
         ]))
         .await?;
-    let reason = "each failed: for_each must give a list, not null";
+    let reason = "each failed: for_each must evaluate to a list, not null";
     let failed = ("FAILED".to_owned(), Some(reason.to_owned()));
     assert_eq!(world.status(run_id).await?, failed);
     Ok(())
@@ -153,7 +153,7 @@ async fn variables_are_told_by_their_names_and_may_be_left_out() -> Result<()> {
     let wrong = json!({"properties": {"note": {"type": "string", "default": 1}}});
     let told = refusal(apply(wrong).await);
     assert!(
-        told.contains("variables_schema has a default that does not fit: note: "),
+        told.contains("variables_schema has an invalid default: note: "),
         "{told}"
     );
     let workflow_id = apply(json!({"properties": {"note": {"type": "string"}}})).await?;

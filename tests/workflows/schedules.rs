@@ -548,18 +548,21 @@ async fn what_could_never_start_is_refused() -> Result<()> {
     for (changes, told) in [
         (
             json!({"cron": "0 0 30 2 *"}),
-            "cron names a day that never comes",
+            "cron does not match any date",
         ),
         (json!({"cron": "0 0 * *"}), "cron must have five fields"),
         (
             json!({"time_zone": "Mars/Base"}),
-            "time_zone names no time zone: Mars/Base",
+            "time_zone is not a known time zone: Mars/Base",
         ),
         (
             json!({"workflow": "x"}),
             "workflow does not exist or is not active: x",
         ),
-        (json!({"variables": {"n": 1}}), "variables must fit"),
+        (
+            json!({"variables": {"n": 1}}),
+            "variables does not match the schema",
+        ),
     ] {
         let changed = sqlx::query("select devart.update_schedule(id, $1) from devart.schedules")
             .bind(&changes)

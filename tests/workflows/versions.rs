@@ -15,7 +15,7 @@ fn definition(templates: Value) -> Value {
 async fn a_mistake_is_refused_by_its_place() -> Result<()> {
     let world = World::create().await?;
     for (templates, told) in [
-        (json!([]), "templates must be 1 to 2000"),
+        (json!([]), "templates must contain 1 to 2000 task templates"),
         (
             json!([
                 template("a", json!({"depends_on": ["b"]})),
@@ -25,11 +25,11 @@ async fn a_mistake_is_refused_by_its_place() -> Result<()> {
         ),
         (
             json!([template("a", json!({"service": "nobody"}))]),
-            "templates.a.service names no service: nobody",
+            "templates.a.service refers to an unknown service: nobody",
         ),
         (
             json!([template("a", json!({"required_capabilities": [""]}))]),
-            "templates.a.required_capabilities must be of 1 to 100 characters",
+            "templates.a.required_capabilities must be 1 to 100 characters",
         ),
         (
             json!([template(
@@ -183,13 +183,19 @@ async fn variables_are_checked_and_filled_in_before_anything_is_made() -> Result
         }))
         .await?;
     for (variables, place) in [
-        (json!({}), "variables must fit"),
+        (json!({}), "variables does not match the schema"),
         (
             json!({"pr": {"number": "7"}}),
-            "variables.pr.number must fit",
+            "variables.pr.number does not match the schema",
         ),
-        (json!({"pr": {}, "depth": 6}), "variables.depth must fit"),
-        (json!({"pr": {}, "dept": 1}), "variables must fit"),
+        (
+            json!({"pr": {}, "depth": 6}),
+            "variables.depth does not match the schema",
+        ),
+        (
+            json!({"pr": {}, "dept": 1}),
+            "variables does not match the schema",
+        ),
     ] {
         let refused = refusal(world.trigger(workflow_id, variables).await);
         assert!(refused.contains(place), "{refused}");

@@ -35,9 +35,12 @@ impl Holder {
 /// Why a text is not an API key. Never contains the text itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
-    #[error("api key does not have the form dva_<key id>_<secret>_<checksum>, or dvs_ and so on")]
+    #[error(
+        "API key must have the form <prefix>_<key id>_<secret>_<checksum>, with a prefix such as \
+         dva or dvs"
+    )]
     Malformed,
-    #[error("api key has a wrong checksum: it was mistyped or truncated")]
+    #[error("API key has an invalid checksum: it was mistyped or truncated")]
     WrongChecksum,
 }
 

@@ -1,16 +1,17 @@
 //! What is wrong with an argument, with the argument's name apart from the sentence.
 
 use std::borrow::Cow;
+use std::fmt;
 
 use serde_json::json;
 
-/// An argument at fault. Its text is a sentence that begins with the argument's name.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{field} {problem}")]
+/// An argument at fault. Its text is `field` followed by `problem`, or `problem` alone if that
+/// starts with a capital letter.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ArgumentError {
     /// The argument's name, or the path to a member of it: `usage.input_token`.
     pub field: Cow<'static, str>,
-    /// The rest of the sentence: `must not be negative`.
+    /// The rest of the sentence (`must not be negative`), or a full sentence.
     pub problem: Cow<'static, str>,
 }
 
@@ -28,6 +29,18 @@ impl ArgumentError {
     }
 }
 
+impl fmt::Display for ArgumentError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.problem.starts_with(|c: char| c.is_ascii_uppercase()) {
+            formatter.write_str(&self.problem)
+        } else {
+            write!(formatter, "{} {}", self.field, self.problem)
+        }
+    }
+}
+
+impl std::error::Error for ArgumentError {}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -37,6 +50,13 @@ mod tests {
         let error = ArgumentError::new("ttl", "must be more than 0");
         assert_eq!(error.to_string(), "ttl must be more than 0");
         assert_eq!(error.detail(), r#"{"field":"ttl"}"#);
+    }
+
+    #[test]
+    fn a_full_sentence_has_its_field_only_in_the_detail() {
+        let error = ArgumentError::new("task_id", "No task has the id 7.");
+        assert_eq!(error.to_string(), "No task has the id 7.");
+        assert_eq!(error.detail(), r#"{"field":"task_id"}"#);
     }
 
     #[test]

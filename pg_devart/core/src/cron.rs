@@ -32,7 +32,7 @@ pub enum CronError {
     Fields,
     #[error("has an invalid {field}: {text}")]
     Field { field: &'static str, text: String },
-    #[error("names a day that never comes")]
+    #[error("does not match any date")]
     Never,
 }
 
@@ -301,7 +301,7 @@ mod tests {
             ("* * * * mon-", "has an invalid weekday: mon-"),
             ("*/0 * * * *", "has an invalid minute: */0"),
             ("5-1 * * * *", "has an invalid minute: 5-1"),
-            ("0 0 30 2 *", "names a day that never comes"),
+            ("0 0 30 2 *", "does not match any date"),
             (
                 &"0,".repeat(100_000),
                 "must not be longer than 1000 characters",

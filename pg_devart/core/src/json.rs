@@ -56,7 +56,10 @@ impl fmt::Display for JsonProblem {
                 _ => write!(formatter, "must not be longer than {most} bytes"),
             },
             JsonProblem::TooDeep => {
-                write!(formatter, "must not be nested deeper than {MAX_DEPTH} levels")
+                write!(
+                    formatter,
+                    "must not be nested deeper than {MAX_DEPTH} levels"
+                )
             }
             JsonProblem::TooMany => {
                 write!(formatter, "must not contain more than {MAX_VALUES} values")
@@ -73,11 +76,9 @@ impl fmt::Display for JsonProblem {
             JsonProblem::Nul => {
                 formatter.write_str("must not contain the character U+0000, which cannot be stored")
             }
-            JsonProblem::HalfCharacter => formatter.write_str(
-                "must not contain one half of a surrogate pair, which is no character and cannot be \
-                 stored",
-            ),
-            JsonProblem::Damaged => formatter.write_str("must not be damaged"),
+            JsonProblem::HalfCharacter => formatter
+                .write_str("must not contain half of a surrogate pair, which cannot be stored"),
+            JsonProblem::Damaged => formatter.write_str("is malformed"),
         }
     }
 }

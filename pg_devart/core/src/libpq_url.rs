@@ -31,7 +31,7 @@ pub enum LibpqUrlError {
     #[error("it names several hosts; one is supported")]
     SeveralHosts,
     /// What looks like parameters is the rest of a password that has a bare `?` in it. Not shown.
-    #[error("it has an @ behind a ?; in a user's name or a password write ? as %3F and @ as %40")]
+    #[error("it has an @ after a ?; in a user name or password, write ? as %3F and @ as %40")]
     MisplacedQuestionMark,
     /// A part of the query without `=`, or with two.
     #[error("its parameter {0} is not written as name=value")]

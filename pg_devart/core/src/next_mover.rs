@@ -3,7 +3,7 @@
 
 use crate::status::TaskStatus;
 
-/// What a task with this status lacks of that, as the rest of a sentence that begins with `status`.
+/// What a task with this status lacks of that, as an error message.
 /// Only what matters is asked.
 pub fn missing(
     status: TaskStatus,
@@ -14,10 +14,10 @@ pub fn missing(
     let (is_there, problem) = match status {
         TaskStatus::InProgress => (
             has_lease(),
-            "is IN_PROGRESS only with lease_token and lease_expires_at",
+            "An IN_PROGRESS task must have lease_token and lease_expires_at.",
         ),
-        TaskStatus::Scheduled => (has_time(), "is SCHEDULED only with run_at"),
-        TaskStatus::Waiting => (was_left(), "is WAITING only with a row in task_waits"),
+        TaskStatus::Scheduled => (has_time(), "A SCHEDULED task must have run_at."),
+        TaskStatus::Waiting => (was_left(), "A WAITING task must have a row in task_waits."),
         _ => return None,
     };
     (!is_there).then_some(problem)

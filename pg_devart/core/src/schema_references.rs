@@ -13,10 +13,10 @@ const MOST_PARTS: usize = 5000;
 /// each level of a value.
 const DEEPEST: usize = 128;
 
-const TOO_DEEP: &str = "is too deep with all its references followed";
-const TOO_LARGE: &str = "is too large with all its references followed";
-const LOOPS: &str = "may have only one reference that leads back to where it is";
-const STRANGE: &str = "must refer to its own parts, and like #/$defs/name";
+const TOO_DEEP: &str = "is too deep when its references are expanded";
+const TOO_LARGE: &str = "is too large when its references are expanded";
+const LOOPS: &str = "may have only one recursive reference";
+const STRANGE: &str = "must use only local references, such as #/$defs/name";
 
 /// Refuses a schema that takes too long to check values by.
 ///

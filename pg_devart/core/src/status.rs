@@ -12,7 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A text that is no label of the type.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{label:?} is no label of devart.{sql_type}")]
+#[error("{label:?} is not a valid value of devart.{sql_type}")]
 pub struct UnknownLabel {
     pub label: String,
     pub sql_type: &'static str,
@@ -384,7 +384,7 @@ mod tests {
         let refused = "todo".parse::<TaskStatus>().expect_err("labels are exact");
         assert_eq!(
             refused.to_string(),
-            "\"todo\" is no label of devart.task_status"
+            "\"todo\" is not a valid value of devart.task_status"
         );
     }
 

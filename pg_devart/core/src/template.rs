@@ -46,7 +46,9 @@ impl From<TemplateError> for ArgumentError {
             }
             TemplateError::Unclosed(at) => format!("has a {{{{ without }}}} at character {at}"),
             TemplateError::Empty(at) => format!("has an empty placeholder at character {at}"),
-            TemplateError::TooLong => "must neither be nor give more than 256 KiB".to_owned(),
+            TemplateError::TooLong => {
+                "must not exceed 256 KiB before or after rendering".to_owned()
+            }
         };
         ArgumentError::new("template", problem)
     }

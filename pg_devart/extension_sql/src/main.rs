@@ -40,7 +40,7 @@ fn installed_library() -> Result<PathBuf> {
         .join(format!("{NAME}.so"));
     ensure!(
         library.exists(),
-        "{} is not there; run `devart setup`",
+        "{} does not exist; run `devart setup`",
         library.display()
     );
     Ok(library)

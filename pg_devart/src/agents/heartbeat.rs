@@ -45,7 +45,7 @@ fn agent_heartbeat(
             rows.first().map(|row| row.required(1))
         })
     });
-    let unknown = || Error::not_found("agent_id", format!("names no agent: {agent_id}"));
+    let unknown = || Error::not_found("agent_id", format!("No agent has the id {agent_id}."));
     Ok(answer.ok_or_else(unknown)?)
 }
 

@@ -41,7 +41,7 @@ mod devart_private {
         arguments: RawJsonb,
     ) -> Result<Option<RawJsonb>, ErrorReport> {
         if session_user::current() != session_user::role(c"devart_owner") {
-            return Err(Error::Forbidden("only devart itself may act for a person").into());
+            return Err(Error::Forbidden("only devart itself may act for a user").into());
         }
         let claims = json!({"sub": person.to_string(), "role": "authenticated"}).to_string();
         let people = session_user::role(PEOPLE);

@@ -57,8 +57,9 @@ impl Claims {
             return Ok(None);
         }
         let lease = ids::in_json(&self.all, "task_id").zip(ids::in_json(&self.all, "lease_token"));
-        let (task_id, lease_token) =
-            lease.ok_or(Error::Forbidden("the token names no task and its lease"))?;
+        let (task_id, lease_token) = lease.ok_or(Error::Forbidden(
+            "the token does not identify a task and its lease",
+        ))?;
         Ok(Some(TaskLease {
             task_id,
             lease_token,
@@ -75,6 +76,6 @@ impl Claims {
         }
         let id = ids::in_json(&self.all, "sandbox_id");
         id.map(Some)
-            .ok_or(Error::Forbidden("the token names no sandbox"))
+            .ok_or(Error::Forbidden("the token does not identify a sandbox"))
     }
 }

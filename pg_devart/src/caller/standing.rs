@@ -76,7 +76,7 @@ pub fn check(agent_id: Uuid, key_id: Option<&str>) -> Result<(), Error> {
         Standing::Deactivated => Err(DEACTIVATED),
         Standing::Unknown => Err(Error::not_found(
             "agent_id",
-            format!("names no agent: {agent_id}"),
+            format!("No agent has the id {agent_id}."),
         )),
     }
 }
@@ -91,7 +91,7 @@ pub const DEACTIVATED: Error = Error::Forbidden("the agent is deactivated");
 pub fn check_key(agent_id: Uuid, key_id: Option<&str>) -> Result<(), Error> {
     match key_id {
         Some(key_id) if !AGENT_KEYS.has_live(agent_id, key_id) => Err(Error::Forbidden(
-            "the key that the token was made from is revoked or has expired",
+            "the key that the token was issued for is revoked or has expired",
         )),
         _ => Ok(()),
     }

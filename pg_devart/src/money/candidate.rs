@@ -24,7 +24,7 @@ pub fn chain(session: &Session, service_id: Uuid) -> Result<Vec<Candidate>, Erro
         rows.iter().map(|row| read(&row)).collect()
     });
     if candidates.is_empty() {
-        let problem = format!("names no service: {service_id}");
+        let problem = format!("No service has the id {service_id}.");
         return Err(Error::not_found("service_id", problem));
     }
     Ok(candidates)

@@ -270,6 +270,6 @@ fn ttl_seconds(session: &Session) -> f64 {
 fn no_amount() -> Failure {
     Failure {
         sqlstate: "22003".to_owned(),
-        message: "estimated_cost_usd is no amount of money".to_owned(),
+        message: "estimated_cost_usd is not a valid amount".to_owned(),
     }
 }

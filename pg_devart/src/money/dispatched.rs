@@ -61,7 +61,9 @@ fn check_lease(
         return Ok(());
     }
     if hold.payer.task_id.is_none() {
-        return Err(Error::lease_lost("is of no task that the hold is for"));
+        return Err(Error::lease_lost(
+            "cannot be used with a hold that has no task",
+        ));
     }
     Payer::check(session, agent, hold.payer.task_id, lease_token).map(drop)
 }

@@ -97,7 +97,7 @@ fn check_ttl(ttl_seconds: Option<i32>) -> Result<i32, Error> {
     if (1..=MAX_TTL_SECONDS).contains(&ttl_seconds) {
         return Ok(ttl_seconds);
     }
-    let range = "must be 1 to 2592000, which is 30 days";
+    let range = "must be 1 to 2592000 (30 days)";
     Err(Error::invalid("ttl_seconds", range))
 }
 

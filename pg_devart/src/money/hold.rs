@@ -58,7 +58,7 @@ impl Hold {
         let hold = Self::lock_unchecked(session, hold_id)?;
         check_owner(&hold.payer, acting)?;
         if hold.is_for_gateway && !caller::is_operator() {
-            let problem = "names the hold of a model call, which the gateway settles";
+            let problem = "The hold belongs to a model call and is settled by the gateway.";
             return Err(Error::wrong_state("hold_id", problem));
         }
         match hold.is_for_sandbox && !caller::is_operator() {
@@ -162,17 +162,17 @@ impl Hold {
 fn check_owner(payer: &Payer, acting: Acting) -> Result<Option<Uuid>, Error> {
     let agent = acting.on(payer.task_id)?;
     match agent.is_some() && agent != payer.agent_id {
-        true => Err(Error::Forbidden("the hold is another agent's")),
+        true => Err(Error::Forbidden("the hold belongs to another agent")),
         false => Ok(agent),
     }
 }
 
 fn of_sandbox() -> Error {
     let problem =
-        "names the hold of a sandbox, which is settled only when the sandbox ends or is suspended";
+        "The hold belongs to a sandbox and is settled only when the sandbox ends or is suspended.";
     Error::wrong_state("hold_id", problem)
 }
 
 fn unknown(hold_id: Uuid) -> Error {
-    Error::not_found("hold_id", format!("names no hold: {hold_id}"))
+    Error::not_found("hold_id", format!("No hold has the id {hold_id}."))
 }

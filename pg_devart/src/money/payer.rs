@@ -160,6 +160,6 @@ fn check_agent(task: Option<&Row>, agent: Option<Uuid>) -> Result<(), Error> {
     };
     let works_on_it = task.is_some_and(|task| task.required(4) && task.get(1) == Some(agent));
     works_on_it.then_some(()).ok_or(Error::Forbidden(
-        "the agent does not work on the task it charges for",
+        "an agent can charge only for a task that it has claimed",
     ))
 }

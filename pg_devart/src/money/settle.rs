@@ -138,7 +138,10 @@ pub fn for_task(
 ) -> Result<(JsonB, AnyNumeric), Error> {
     let hold = Hold::lock(session, hold_id, acting)?;
     if hold.payer.task_id != Some(task_id) {
-        return Err(Error::invalid("hold_id", "names a hold for something else"));
+        return Err(Error::invalid(
+            "hold_id",
+            "The hold was reserved for other work.",
+        ));
     }
     let answer = settle_once(session, &hold, cost)?;
     let charged = AnyNumeric::from_str(&answer["charged_usd"].to_string());
@@ -167,7 +170,7 @@ fn earlier_answer(session: &Session, hold: &Hold, cost: &Cost) -> Result<Option<
     if settlement["cost"] != cost.to_json() {
         return Err(Error::WrongState(ArgumentError::new(
             "hold_id",
-            "names a hold that was settled with another cost",
+            "The hold was already settled with a different cost.",
         )));
     }
     Ok(Some(settlement["answer"].clone()))

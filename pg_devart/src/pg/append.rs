@@ -52,7 +52,7 @@ impl Table {
                 return whole;
             }
             let Some(part) = partition::at(whole, moment) else {
-                self.refuse("has no part for this moment");
+                self.refuse("has no partition for this timestamp");
             };
             let part = pg_sys::table_open(part, pg_sys::RowExclusiveLock as i32);
             self.refuse_unless_plain(part);

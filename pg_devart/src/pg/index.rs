@@ -346,8 +346,7 @@ impl Scan {
             let family = *(*self.index).rd_opfamily.add(column);
             let kind = *(*self.index).rd_opcintype.add(column);
             let collation = *(*self.index).rd_indcollation.add(column);
-            let refuse =
-                || usable::refuse(self.index, "compares another type in one of its columns");
+            let refuse = || usable::refuse(self.index, "has a column of an unexpected type");
             if !key.fits(kind) {
                 refuse();
             }

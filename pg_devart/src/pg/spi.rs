@@ -102,7 +102,7 @@ pub fn read_text(spi: &Session, sql: &str, ids: [Option<Uuid>; 2]) -> Option<Str
     let row = rows.first()?;
     // SAFETY: a statement that gave a row has a table.
     let type_of_it = unsafe { pg_sys::SPI_gettypeid((*rows.table).tupdesc, 1) };
-    assert_eq!(type_of_it, pg_sys::TEXTOID, "{sql} gives no text");
+    assert_eq!(type_of_it, pg_sys::TEXTOID, "{sql} returned no text");
     row.get(1)
 }
 

@@ -44,11 +44,11 @@ unsafe fn check_order(index: pg_sys::Relation, column: usize) {
     // SAFETY: the caller's promise, see `check`.
     unsafe {
         if *(*index).rd_indoption.add(column) as u32 & pg_sys::INDOPTION_DESC != 0 {
-            refuse(index, "is ordered downwards");
+            refuse(index, "is in descending order");
         }
         let collation = *(*index).rd_indcollation.add(column);
         if collation != pg_sys::InvalidOid && !pg_sys::get_collation_isdeterministic(collation) {
-            refuse(index, "takes different texts for equal");
+            refuse(index, "has a nondeterministic collation");
         }
     }
 }

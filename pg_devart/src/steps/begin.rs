@@ -115,7 +115,12 @@ fn begin_step(
                 step.answer()
             }
             Verdict::Ask => step.ask(lease_token),
-            Verdict::Refuse => return Err(Error::invalid("key", "names a wait of the task")),
+            Verdict::Refuse => {
+                return Err(Error::invalid(
+                    "key",
+                    "is already used by a wait of this task",
+                ));
+            }
         })
     })?;
     Ok(TableIterator::once(begun))

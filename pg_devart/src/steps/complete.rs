@@ -143,11 +143,13 @@ pub fn not_begun(session: &Session, task_id: Uuid, key: &str) -> Error {
     STATUS.with(|statement| {
         let rows = statement.rows(session, &[task_id.into(), key.into()]);
         match rows.first().map(|row| row.required::<String>(1)) {
-            None => Error::not_found("key", "names no step of the task: begin it first"),
-            Some(status) => Error::wrong_state(
+            None => Error::not_found(
                 "key",
-                format!("names a step that is {status}: begin it first"),
+                "The task has no step with this key. Begin the step first.",
             ),
+            Some(status) => {
+                Error::wrong_state("key", format!("The step is {status}. Begin it first."))
+            }
         }
     })
 }

@@ -75,7 +75,7 @@ fn check() {
     }
     let is_stopped = |it: &Begun| !it.saw(Some(&now)) && now.refuses(&it.work).is_some();
     if snapshot::with_latest(|| begun.iter().any(is_stopped)) {
-        snapshot::refuse("could not serialize access: this was stopped or paused meanwhile");
+        snapshot::refuse("could not serialize access due to a concurrent stop or pause");
     }
 }
 

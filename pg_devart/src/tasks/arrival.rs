@@ -112,7 +112,7 @@ mod devart_private {
         }
         let needs_approval = |row: &NewRow| row.get::<bool>(c"needs_approval").unwrap_or(false);
         if needs_approval(&replaced) && !needs_approval(&row) {
-            Error::wrong_state("needs_approval", "cannot be taken back").raise();
+            Error::wrong_state("needs_approval", "cannot be turned off once it is set").raise();
         }
         estimate::round_up(&mut row);
         let required = |row: &NewRow| row.get::<Vec<String>>(c"required_capabilities");
@@ -142,14 +142,16 @@ fn refuse_without_lease(row: &NewRow) {
             .get::<TimestampWithTimeZone>(c"lease_expires_at")
             .is_some();
     if !has_lease {
-        let problem = "is IN_PROGRESS only under a lease, as claim_tasks and start_task give it";
+        let problem =
+            "A task cannot be set to IN_PROGRESS directly. Use claim_tasks or start_task.";
         Error::wrong_state("status", problem).raise();
     }
 }
 
 /// Nothing would ever wake such a task.
 fn refuse_without_wait() -> ! {
-    let problem = "is WAITING only for something, as await_event and its like say it";
+    let problem = "A task cannot be set to WAITING directly. Use await_event, sleep_until or \
+         await_children.";
     Error::wrong_state("status", problem).raise()
 }
 

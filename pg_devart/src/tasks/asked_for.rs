@@ -113,7 +113,7 @@ pub fn begin(agent_id: Uuid, tasks: usize) -> Option<Asking> {
 fn take_seat(seats: &'static [AtomicU64], claim: u64) -> &'static AtomicU64 {
     let takes = |seat: &&AtomicU64| seat.compare_exchange(0, claim, SeqCst, SeqCst).is_ok();
     seats.iter().find(takes).unwrap_or_else(|| {
-        let message = format!("more than {PLACES} claims are under way");
+        let message = format!("more than {PLACES} claims are in progress");
         ereport!(ERROR, PgSqlErrorCode::ERRCODE_TOO_MANY_CONNECTIONS, message);
     })
 }

@@ -52,13 +52,13 @@ pub fn hand_out(session: &Session, task: &Claimed, agent_id: Uuid, may_wait: boo
 
 /// The reason as people see it: Postgres' own words are for the log.
 fn why(task_id: Uuid, failure: &Failure) -> String {
-    log!("task {task_id} cannot be handed out: {}", failure.message);
+    log!("task {task_id} cannot be claimed: {}", failure.message);
     let code = &failure.sqlstate;
-    format!("its estimated cost cannot be reserved (SQLSTATE {code}; the log says more)")
+    format!("its estimated cost cannot be reserved (SQLSTATE {code}; see the server log)")
 }
 
 fn set_aside(session: &Session, task_id: Uuid, why: &str) {
-    let reason = format!("cannot be handed out: {why}");
+    let reason = format!("cannot be claimed: {why}");
     SET_ASIDE.with(|statement| {
         let arguments = [task_id.into(), reason.into()];
         statement.rows(session, &arguments).len()

@@ -64,7 +64,7 @@ pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
         (!standing::is_deactivated(found)).then(|| found.required::<Vec<String>>(c"capabilities"))
     });
     let capabilities = agent
-        .ok_or_else(|| Error::not_found("agent_id", format!("names no agent: {agent_id}")))?
+        .ok_or_else(|| Error::not_found("agent_id", format!("No agent has the id {agent_id}.")))?
         .ok_or(standing::DEACTIVATED)?;
     let settings = settings::current(session);
     Ok(Worker {

@@ -73,7 +73,7 @@ pub fn check_defaults(field: &'static str, schema: &Value) -> Result<(), Error> 
         Some(misfit) => {
             let place = misfit.path.trim_start_matches('.');
             let problem = misfit.problem;
-            let problem = format!("has a default that does not fit: {place}: {problem}");
+            let problem = format!("has an invalid default: {place}: {problem}");
             Err(Error::invalid(field, problem))
         }
         None => Ok(()),

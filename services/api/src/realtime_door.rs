@@ -55,7 +55,7 @@ impl RealtimeDoor {
             "REALTIME_URL must begin with http://"
         );
         let client = http_client::local().build();
-        let client = client.context("no HTTP client can be made")?;
+        let client = client.context("cannot create the HTTP client")?;
         Ok(Some(Self {
             client,
             url,

@@ -57,7 +57,7 @@ impl SandboxDoor {
         );
         let client = http_client::local().connect_timeout(CONNECT_TIMEOUT);
         Ok(Some(Self {
-            client: client.build().context("no HTTP client can be made")?,
+            client: client.build().context("cannot create the HTTP client")?,
             url,
             secret: secret.clone(),
         }))

@@ -56,7 +56,7 @@ impl SchemaGate {
         };
         let before = self.0.send_replace(schema);
         if schema == Schema::Older && before != schema {
-            tracing::error!("nothing is served: {}", DatabaseProblem::OlderSchema);
+            tracing::error!("refusing all requests: {}", DatabaseProblem::OlderSchema);
         }
         if schema == Schema::Ours && before == Schema::Older {
             tracing::info!("the database was migrated: requests are served");

@@ -97,7 +97,7 @@ pub async fn serve(
     tokio::select! {
         () = server => {}
         () = drain_deadline(&shutdown) => {
-            tracing::warn!("requests were still under way after {DRAIN_TIMEOUT:?}");
+            tracing::warn!("requests were still in progress after {DRAIN_TIMEOUT:?}");
         }
     }
     // It has been told to stop, too; what it cannot finish comes back.
@@ -134,7 +134,7 @@ async fn keep_asking_for_the_schema(state: AppState) {
 }
 
 fn too_many_connections() -> Response {
-    let detail = "there are too many connections, in all or from your address; close some";
+    let detail = "there are too many connections, in total or from your address; close some";
     let status = StatusCode::SERVICE_UNAVAILABLE;
     protected(ApiError::new(status, "too_many_connections", detail))
 }
@@ -145,7 +145,7 @@ fn unreadable(status: StatusCode) -> Response {
         StatusCode::URI_TOO_LONG => ("uri_too_long", "the request's URL is too long"),
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => (
             "head_too_large",
-            "the request's headers must be at most 100, and 64 KiB in all",
+            "a request may have at most 100 headers, totaling at most 64 KiB",
         ),
         _ => ("malformed_request", "this is not a valid HTTP/1.1 request"),
     };

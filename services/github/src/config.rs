@@ -138,7 +138,7 @@ fn app(id: u64, key: &str) -> anyhow::Result<AppAuth> {
         key: private_key(key)?,
     };
     let signed = app.generate_bearer_token();
-    signed.map_err(|_| anyhow!("nothing can be signed with it"))?;
+    signed.map_err(|_| anyhow!("it cannot be used for signing"))?;
     Ok(app)
 }
 

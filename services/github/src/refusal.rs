@@ -45,7 +45,7 @@ impl Refusal {
     /// For an answer that is none of GitHub's: a login page of some network, for example.
     pub fn unreadable(error: impl std::fmt::Display) -> Self {
         Self {
-            words: format!("GitHub's answer cannot be understood: {error}"),
+            words: format!("could not parse GitHub's response: {error}"),
             kind: Kind::Failed,
         }
     }
@@ -122,7 +122,7 @@ fn words(error: &GitHubError) -> String {
     let message = error.message.trim();
     // What is between us and it answers with pages.
     if message.starts_with('<') {
-        return format!("GitHub answered {}", error.status_code);
+        return format!("GitHub returned {}", error.status_code);
     }
     let details = error.errors.iter().flatten().filter_map(detail);
     let all: Vec<String> = [message.to_owned()].into_iter().chain(details).collect();
@@ -203,6 +203,6 @@ mod tests {
             "GitHub: Validation Failed; Line could not be resolved; head_sha is invalid"
         );
         let page = refusal(502, &[], "<html>a proxy</html>").await;
-        assert_eq!(page.words, "GitHub answered 502 Bad Gateway");
+        assert_eq!(page.words, "GitHub returned 502 Bad Gateway");
     }
 }

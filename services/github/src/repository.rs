@@ -30,7 +30,7 @@ impl<'de> Deserialize<'de> for Repository {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let repository = Self::parse(&text);
-        repository.ok_or_else(|| de::Error::custom(format!("no repository: {text}")))
+        repository.ok_or_else(|| de::Error::custom(format!("invalid repository name: {text}")))
     }
 }
 

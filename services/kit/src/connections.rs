@@ -71,7 +71,7 @@ pub async fn serve(
         let (stream, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(%error, "a connection could not be taken: {error}");
+                tracing::warn!(%error, "could not accept a connection: {error}");
                 tokio::time::sleep(PAUSE_AFTER_ERROR).await;
                 continue;
             }

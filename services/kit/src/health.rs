@@ -43,7 +43,7 @@ pub fn note_refusal(sqlstate: &str) {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DatabaseProblem {
     /// Nothing else can be told.
-    #[error("the database does not answer")]
+    #[error("the database is not responding")]
     Away,
     /// It lacks something that the program was built with.
     #[error("the schema of the database is older than this program: run devart migrate")]

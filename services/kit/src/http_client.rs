@@ -247,7 +247,7 @@ fn build(builder: ClientBuilder, options: &HttpOptions) -> anyhow::Result<Client
         builder = builder.proxy(proxy.context("the proxy's address cannot be used")?);
     }
     let client = builder.build();
-    client.map_err(|error| anyhow!("no HTTP client can be made: {}", error::causes(error)))
+    client.map_err(|error| anyhow!("cannot create the HTTP client: {}", error::causes(error)))
 }
 
 #[cfg(test)]

@@ -74,9 +74,10 @@ impl Sidecar {
         let shutdown = shutdown::on_signal()?;
         let url = args.database_url.expose_secret();
         let options = db::connect_options(url, application, &args.pool)
-            .context("BRIDGE_DATABASE_URL is not a database URL that can be used")?;
+            .context("BRIDGE_DATABASE_URL is not a valid database URL")?;
         let listening = db::listen_options(url, application, &args.pool).context(
-            "DATABASE_DIRECT_URL, or BRIDGE_DATABASE_URL without it, cannot be used for LISTEN",
+            "DATABASE_DIRECT_URL (or BRIDGE_DATABASE_URL if it is not set) cannot be used for \
+             LISTEN",
         )?;
         Ok(Self {
             database: Database::open(options, listening, &args.pool, &shutdown),
@@ -169,5 +170,5 @@ fn silence(database: &Database) -> Option<String> {
         .silent_for()
         .filter(|it| *it > LONG_SILENCE)?;
     let seconds = silent.as_secs();
-    Some(format!("the database has not answered for {seconds} s"))
+    Some(format!("the database has not responded for {seconds} s"))
 }

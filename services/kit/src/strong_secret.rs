@@ -41,12 +41,12 @@ struct Purpose {
 /// HS256 wants as many bytes as it makes. Whoever has a token can try secrets at home.
 const SIGNS: Purpose = Purpose {
     fewest_bytes: 32,
-    remedy: "anybody could sign tokens; make another one: openssl rand -hex 32",
+    remedy: "tokens could be forged; generate a new secret: openssl rand -hex 32",
 };
 
 const OPENS: Purpose = Purpose {
     fewest_bytes: 16,
-    remedy: "anybody could get in; make another one: openssl rand -hex 32",
+    remedy: "it could be guessed; generate a new secret: openssl rand -hex 32",
 };
 
 const OPENS_ELSEWHERE: Purpose = Purpose {
@@ -58,7 +58,7 @@ const OPENS_ELSEWHERE: Purpose = Purpose {
 /// As long as those of people ([`crate::password`]): its server sees who tries many.
 const LOGS_IN: Purpose = Purpose {
     fewest_bytes: 8,
-    remedy: "anybody could log in there; give that login another password",
+    remedy: "it could be guessed; set a stronger password for that login",
 };
 
 /// Refuses a value of SUPABASE_JWT_SECRET that anybody could sign tokens with.

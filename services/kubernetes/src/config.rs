@@ -88,7 +88,10 @@ impl Config {
         let has_proxy = clusters.any(|it| it.proxy_url.is_some());
         let login = kube::Config::from_custom_kubeconfig(file, &options).await;
         let mut login = login.map_err(|_| {
-            anyhow!("KUBERNETES_CONFIG: {path} has no usable context, or not KUBERNETES_CONTEXT")
+            anyhow!(
+                "KUBERNETES_CONFIG: {path} has no usable context, or none that matches \
+                 KUBERNETES_CONTEXT"
+            )
         })?;
         if !has_proxy {
             // Those of the environment (HTTPS_PROXY) are not asked.

@@ -100,7 +100,7 @@ impl Reach {
         };
         // A headless one says "None".
         let Some(address) = spec.cluster_ip.and_then(|it| it.parse().ok()) else {
-            let words = format!("{host} has no address of its own, by which it could be reached");
+            let words = format!("{host} has no cluster IP address");
             return Err(RunnerError::Refused(words));
         };
         // No labels would be all pods.
@@ -146,7 +146,7 @@ async fn find_service(
     namespace: &str,
 ) -> Result<Service, RunnerError> {
     if is_api(name, namespace) {
-        let words = "no sandbox reaches the API of the cluster that it runs in";
+        let words = "a sandbox may not access the API of its own cluster";
         return Err(RunnerError::Refused(words.to_owned()));
     }
     let services: Api<Service> = Api::namespaced(cluster.client(), namespace);
@@ -155,14 +155,13 @@ async fn find_service(
 
 fn own_address(what: &str) -> RunnerError {
     RunnerError::Refused(format!(
-        "{what} is the machine itself, or a service that only it may ask"
+        "{what} is a local address or a service reserved for the host"
     ))
 }
 
 fn unknown_surroundings() -> RunnerError {
-    let words = "names and the internet are opened only where the bridge may list the nodes of the \
-                 cluster and its networks, to which they must not lead (kubectl apply -k \
-                 services/deploy/kubernetes)";
+    let words = "egress to host names or the internet requires permission for the bridge to \
+         list the nodes and networks of the cluster (kubectl apply -k services/deploy/kubernetes)";
     RunnerError::Later(words.to_owned())
 }
 

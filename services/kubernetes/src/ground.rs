@@ -38,7 +38,8 @@ const PROBE: Duration = Duration::from_secs(400);
 const BETWEEN_PROBES: Duration = Duration::from_secs(600);
 
 /// What people are told to do about all that is missing.
-const REMEDY: &str = "kubectl apply -k services/deploy/kubernetes makes what sandboxes need";
+const REMEDY: &str =
+    "to create the required resources, run kubectl apply -k services/deploy/kubernetes";
 
 const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
@@ -125,7 +126,7 @@ impl Ground {
             if let Some(trouble) = &found.trouble
                 && found.trouble != before.trouble
             {
-                tracing::warn!("no sandbox can be made: {trouble}");
+                tracing::warn!("cannot create sandboxes: {trouble}");
             }
             self.keep(found);
             sleep(if is_good { WHILE_GOOD } else { WHILE_BAD }).await;
@@ -173,7 +174,7 @@ impl Ground {
         let lacks = |what: &str| Ok(Some(format!("the namespace {name} {what} ({REMEDY})")));
         let namespaces: Api<Namespace> = Api::all(self.cluster.client());
         let Some(namespace) = namespaces.get_opt(name).await.map_err(in_words)? else {
-            return lacks("is not there");
+            return lacks("does not exist");
         };
         let labels = namespace.metadata.labels.unwrap_or_default();
         if labels.get(POD_SECURITY).is_none_or(|it| it != "restricted") {
@@ -186,7 +187,7 @@ impl Ground {
             return lacks("has no LimitRange");
         }
         if !policies.iter().any(policies::denies_all) {
-            return lacks("has no NetworkPolicy that denies everything to all pods, both ways");
+            return lacks("has no NetworkPolicy that denies all ingress and egress for all pods");
         }
         Ok(None)
     }
@@ -252,7 +253,7 @@ impl Ground {
     /// Notes it in the cluster, if it is known.
     async fn note(&self, policies: Enforcement) {
         if let Err(error) = Notes::write(&self.cluster, &policies).await {
-            tracing::warn!(%error, "cannot note what the cluster enforces: {error}");
+            tracing::warn!(%error, "cannot record which restrictions the cluster enforces: {error}");
         }
         self.found.send_modify(|last| {
             let found = last.take().unwrap_or_default();
@@ -266,14 +267,14 @@ impl Ground {
 }
 
 fn too_slow() -> RunnerError {
-    let words = "the cluster or the database takes too long to answer";
+    let words = "timed out waiting for the cluster or the database";
     RunnerError::Later(words.to_owned())
 }
 
 impl Default for Found {
     fn default() -> Self {
         Self {
-            trouble: Some("the cluster has not answered yet".to_owned()),
+            trouble: Some("the cluster has not responded yet".to_owned()),
             is_ours: false,
             volumes: Volumes::None,
             has_own_users: false,
@@ -288,19 +289,18 @@ impl Found {
     /// How sandboxes are isolated, in words for people: what was tried, and what was not.
     pub fn enforced(&self) -> String {
         let users = match self.has_own_users {
-            true => ", and with users of its own unless it asks for a runtime class",
+            true => ", in its own user namespace unless it requests a runtime class",
             false => "",
         };
         let openings = match &*self.openings {
             [] => String::new(),
             names => format!(
-                ". More than it lists is opened by other policies of the namespace: {}",
+                ". Other policies in the namespace allow additional traffic: {}",
                 names.join(", ")
             ),
         };
         format!(
-            "a pod without any rights{users}; how a runtime class isolates was not looked at. {}\
-             {openings}",
+            "an unprivileged pod{users}; runtime class isolation was not verified. {}{openings}",
             self.network()
         )
     }
@@ -308,13 +308,13 @@ impl Found {
     fn network(&self) -> String {
         match &self.policies {
             Enforcement::Enforced => {
-                "Network policies are enforced: of two pods only the one that a policy lets out \
-                 reached the cluster's API"
+                "Network policies are enforced: of two probe pods, only the one allowed by a \
+                 policy reached the cluster's API"
                     .to_owned()
             }
             Enforcement::Ignored => {
-                "THIS CLUSTER DOES NOT ENFORCE NETWORK POLICIES, a pod that may reach nobody \
-                 reached its API: it reaches everything that the cluster reaches"
+                "THIS CLUSTER DOES NOT ENFORCE NETWORK POLICIES: a probe pod with all egress \
+                 denied reached its API, so sandboxes have unrestricted network access"
                     .to_owned()
             }
             Enforcement::Untried => {
@@ -351,7 +351,7 @@ mod tests {
         let opened = opened.enforced();
         assert!(opened.contains("are enforced"), "{opened}");
         assert!(
-            opened.ends_with("of the namespace: for-debugging"),
+            opened.ends_with("in the namespace allow additional traffic: for-debugging"),
             "{opened}"
         );
     }

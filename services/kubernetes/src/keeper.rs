@@ -99,7 +99,7 @@ impl From<Keeper> for SeenKeeper {
         let mut conditions = keeper.status.conditions.into_iter();
         let ready = conditions.find(|it| it.what == "Ready");
         let message = ready.map(|it| it.message).filter(|it| !it.is_empty());
-        let words = "agent-sandbox has made no pod for it yet";
+        let words = "agent-sandbox has not created its pod yet";
         Self {
             generation: generation(&keeper.metadata),
             is_ending: keeper.metadata.deletion_timestamp.is_some(),
@@ -170,7 +170,7 @@ mod tests {
             let keeper: Keeper = serde_json::from_value(keeper).expect("a keeper");
             SeenKeeper::from(keeper).why_no_pod
         };
-        let words = "agent-sandbox has made no pod for it yet";
+        let words = "agent-sandbox has not created its pod yet";
         assert_eq!(seen(json!({"metadata": {}, "spec": {}})), words);
         let conditions = json!([
             {"type": "Suspended", "status": "False", "message": "Sandbox is not suspended"},

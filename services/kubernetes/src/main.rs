@@ -69,8 +69,8 @@ async fn main() -> anyhow::Result<()> {
 async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
     let secret = config.secret()?;
     let login = config.login().await?;
-    let cluster = Cluster::new(login, config.namespace())
-        .context("no connection to the cluster can be prepared")?;
+    let cluster =
+        Cluster::new(login, config.namespace()).context("cannot create the Kubernetes client")?;
     let pool = sidecar.database.pool.clone();
     let ground = Arc::new(Ground::new(cluster.clone(), pool, config));
     let sight = Arc::new(Sight::new());

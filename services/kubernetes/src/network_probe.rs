@@ -65,10 +65,10 @@ impl Enforcement {
             (_, REACHED) => Self::Ignored,
             (REACHED, NOT_REACHED) => Self::Enforced,
             (NOT_REACHED, NOT_REACHED) => Self::Unclear(
-                "a pod that may reach everybody does not reach the cluster's API either".to_owned(),
+                "the unrestricted probe pod could not reach the cluster's API either".to_owned(),
             ),
             (free, confined) => Self::Unclear(format!(
-                "the pods that try it failed with exit codes {free} and {confined}"
+                "the probe pods failed with exit codes {free} and {confined}"
             )),
         }
     }
@@ -109,7 +109,7 @@ async fn try_out(cluster: &Cluster, image: &str) -> Result<Option<Enforcement>, 
         }
         sleep(BETWEEN_LOOKS).await;
     }
-    let words = "the pods that try it did not run; can the cluster pull KUBERNETES_PROBE_IMAGE?";
+    let words = "the probe pods did not run; can the cluster pull KUBERNETES_PROBE_IMAGE?";
     Err(RunnerError::Later(words.to_owned()))
 }
 

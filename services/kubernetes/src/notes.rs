@@ -92,5 +92,5 @@ async fn database(pool: &PgPool) -> Result<String, RunnerError> {
     )
     .fetch_one(OneTrip::Alone(pool))
     .await;
-    identity.map_err(|error| RunnerError::Later(format!("the database does not answer: {error}")))
+    identity.map_err(|error| RunnerError::Later(format!("the database is not responding: {error}")))
 }

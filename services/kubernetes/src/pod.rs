@@ -190,9 +190,12 @@ fn digest(image: &str, image_id: &str) -> Option<String> {
 fn phase(status: &PodStatus, state: Option<&ContainerState>) -> (Phase, Option<String>) {
     match status.phase.as_deref() {
         Some("Running") => (Phase::Running, None),
-        Some("Unknown") => (Phase::Running, Some("its node does not answer".to_owned())),
+        Some("Unknown") => (
+            Phase::Running,
+            Some("its node is not responding".to_owned()),
+        ),
         Some("Succeeded") => {
-            let reason = "its first process was ended, from within or by its node";
+            let reason = "its first process was terminated, from inside the pod or by its node";
             (Phase::Terminated, Some(reason.to_owned()))
         }
         Some("Failed") => {
@@ -215,7 +218,7 @@ fn why_failed(status: &PodStatus, container: Option<&ContainerStateTerminated>) 
             "it reached the maximum pod lifetime (KUBERNETES_LONGEST_LIFE_SECONDS)".to_owned()
         }
         Some("OOMKilled") => "it exceeded its memory limit".to_owned(),
-        Some("Evicted") => with("its node had no room for it any more", message),
+        Some("Evicted") => with("it was evicted from its node", message),
         Some("StartError" | "ContainerCannotRun") => {
             with("its image cannot run sh, which sandboxes need", message)
         }
@@ -224,9 +227,9 @@ fn why_failed(status: &PodStatus, container: Option<&ContainerStateTerminated>) 
                 &format!("its first process ended with exit code {}", it.exit_code),
                 message,
             ),
-            None => with("its node ended it", message),
+            None => with("its node terminated it", message),
         },
-        Some(reason) => with(&format!("its node ended it ({reason})"), message),
+        Some(reason) => with(&format!("its node terminated it ({reason})"), message),
     }
 }
 
@@ -235,7 +238,7 @@ fn why_waiting(status: &PodStatus, container: Option<&ContainerStateWaiting>) ->
         let mut conditions = status.conditions.iter().flatten();
         let scheduled = conditions.find(|it| it.type_ == "PodScheduled" && it.status == "False")?;
         let message = scheduled.message.as_deref().unwrap_or_default();
-        return Some(with("no node can take it yet", message));
+        return Some(with("it cannot be scheduled on any node yet", message));
     };
     let message = container.message.as_deref().unwrap_or_default();
     match container.reason.as_deref()? {
@@ -245,14 +248,14 @@ fn why_waiting(status: &PodStatus, container: Option<&ContainerStateWaiting>) ->
             let is_pulling =
                 |it: &PodCondition| it.type_ == "PodReadyToStartContainers" && it.status == "True";
             let is_pulling = conditions.any(is_pulling);
-            is_pulling.then(|| "its node pulls its image".to_owned())
+            is_pulling.then(|| "its image is being pulled".to_owned())
         }
         "ErrImagePull"
         | "ImagePullBackOff"
         | "ErrImageNeverPull"
         | "InvalidImageName"
         | "RegistryUnavailable" => Some(with("its image cannot be pulled", message)),
-        reason => Some(with(&format!("it does not start ({reason})"), message)),
+        reason => Some(with(&format!("it failed to start ({reason})"), message)),
     }
 }
 
@@ -411,7 +414,7 @@ mod tests {
         let pulling = observed(pulling, time::Duration::HOUR);
         assert_eq!(pulling.phase, Phase::Provisioning);
         let reason = pulling.reason.expect("a reason");
-        assert_eq!(reason.as_str(), "its node pulls its image");
+        assert_eq!(reason.as_str(), "its image is being pulled");
         // It took an hour, broke off, and is tried again.
         for message in ["unexpected EOF", "dial tcp: i/o timeout", "toomanyrequests"] {
             let state = json!({"waiting": {"reason": "ErrImagePull", "message": message}});
@@ -485,7 +488,7 @@ mod tests {
     #[test]
     fn a_failed_id_mapping_names_the_setting() {
         let reason = with(
-            "it does not start",
+            "it failed to start",
             "failed to set MOUNT_ATTR_IDMAP on /work",
         );
         assert!(

@@ -52,15 +52,18 @@ pub fn silence(error: &kube::Error) -> String {
         }
         cause = error.source();
     }
-    format!("the cluster does not answer: {}", words.join(": "))
+    format!("the cluster is not responding: {}", words.join(": "))
 }
 
 fn refusal(status: &Status) -> RunnerError {
     let message = status.message.trim();
     let words = match message {
         _ if status.code == 401 => UNAUTHORIZED.to_owned(),
-        "" => format!("the cluster refuses it with status {}", status.code),
-        message => format!("the cluster refuses it: {message}"),
+        "" => format!(
+            "the cluster rejected the request with status {}",
+            status.code
+        ),
+        message => format!("the cluster rejected the request: {message}"),
     };
     let is_final = match status.code {
         400 | 422 => true,

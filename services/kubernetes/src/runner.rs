@@ -31,8 +31,8 @@ use crate::watched::Watched;
 const FIRST_LOOK: Duration = Duration::from_secs(3);
 
 /// What has no volume ends with its pod.
-const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes on which its files \
-                              would have been kept (KUBERNETES_STORAGE_CLASS)";
+const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes to preserve \
+     its files (KUBERNETES_STORAGE_CLASS)";
 
 /// The namespace, as a place where sandboxes run.
 pub struct Kubernetes {
@@ -67,8 +67,8 @@ impl Kubernetes {
             return Err(RunnerError::Later(trouble.clone()));
         }
         if desired.image == "host" {
-            let words = "host is this machine, and sandboxes are in a cluster here: name an image, \
-                         or set sandbox_image to one";
+            let words = "the image host is not available in a cluster: specify a container image, \
+                 or set sandbox_image to one";
             return Err(RunnerError::Refused(words.to_owned()));
         }
         let made = self.make_by_digest(desired, &found).await;
@@ -141,7 +141,7 @@ impl Kubernetes {
         for id in outdated {
             let how = DeleteParams::default().grace_period(0);
             if let Err(error) = self.cluster.remove::<Pod>(&id.to_string(), &how).await {
-                tracing::warn!("a pod that looked at an image stays: {error}");
+                tracing::warn!("cannot delete an image inspection pod: {error}");
             }
         }
     }
@@ -345,7 +345,7 @@ impl Kubernetes {
             return Ok(());
         }
         let reason = observed.reason.as_ref().map(|it| it.as_str());
-        let words = ["it does not run"].into_iter().chain(reason);
+        let words = ["it is not running"].into_iter().chain(reason);
         let words: Vec<_> = words.collect();
         Err(RunnerError::WrongState(words.join(": ")))
     }

@@ -95,8 +95,8 @@ impl Signature {
         }
         let namespace = self.cluster.namespace();
         Err(RunnerError::Later(format!(
-            "another bridge makes the sandboxes of the namespace {namespace}. If it is that of a copy \
-             of this database, each needs its own namespace (KUBERNETES_NAMESPACE)"
+            "another bridge manages the sandboxes of the namespace {namespace}. A copy of this \
+             database needs its own namespace (KUBERNETES_NAMESPACE)"
         )))
     }
 
@@ -137,7 +137,7 @@ impl Signature {
 
 async fn in_time<T>(work: impl Future<Output = Result<T, RunnerError>>) -> Result<T, RunnerError> {
     timeout(PATIENCE, work).await.unwrap_or_else(|_| {
-        let words = "the cluster takes too long to say who makes its sandboxes";
+        let words = "timed out checking which bridge manages the namespace";
         Err(RunnerError::Later(words.to_owned()))
     })
 }

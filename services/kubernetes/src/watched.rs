@@ -95,7 +95,7 @@ impl<T: Clone> Watched<T> {
     /// Why it is not known what there is now; none when it is.
     pub fn silence(&self) -> Option<String> {
         match &*self.hearing.borrow() {
-            Hearing::NotYet => Some("the cluster has not answered yet".to_owned()),
+            Hearing::NotYet => Some("the cluster has not responded yet".to_owned()),
             Hearing::Good | Hearing::NotServed => None,
             Hearing::Lost(reason) => Some(reason.clone()),
         }

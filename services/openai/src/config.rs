@@ -156,7 +156,10 @@ impl Config {
         let known = PRICES.iter().find(|(name, _)| *name == model);
         let known = known.map(|(_, price)| (*price).to_owned());
         known.with_context(|| {
-            format!("OPENAI_USD_PER_MILLION_TOKENS must say what {model} costs; 0 for nothing")
+            format!(
+                "OPENAI_USD_PER_MILLION_TOKENS must be set to the price of {model}, or 0 if it is \
+                 free"
+            )
         })
     }
 }

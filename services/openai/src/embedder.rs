@@ -116,12 +116,12 @@ impl Embedder {
         if batch.model == local::NAME {
             return match self.local.model() {
                 Some(model) => locally(inputs, move |text| model.embed(text)).await,
-                None => Outcome::refused(inputs, "the files of the model are not here"),
+                None => Outcome::refused(inputs, "the model files are missing"),
             };
         }
         match &self.provider {
             Some(provider) => provider.embed(batch, inputs).await,
-            None => Outcome::refused(inputs, "there is no provider for this model any more"),
+            None => Outcome::refused(inputs, "this model no longer has a provider"),
         }
     }
 }

@@ -96,7 +96,7 @@ impl Embeddings {
         let Some(pause) = put_off.pause else {
             return Ok(true);
         };
-        tracing::warn!("embedding waits: {}", put_off.reason);
+        tracing::warn!("embedding is deferred: {}", put_off.reason);
         self.note(put_off.reason, pause);
         Ok(false)
     }

@@ -249,9 +249,9 @@ fn understand(answer: &HttpAnswer, inputs: &[Input], key: &SecretString) -> Answ
     let reason = match error["message"].as_str() {
         Some(message) => {
             let message: String = without(key, message).chars().take(500).collect();
-            format!("the provider answered {status}: {message}")
+            format!("the provider returned {status}: {message}")
         }
-        None => format!("the provider answered {status}"),
+        None => format!("the provider returned {status}"),
     };
     // Something between us and the provider waits no longer for it, which may do the work all the
     // same. 524 is Cloudflare's.

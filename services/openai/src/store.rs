@@ -140,7 +140,7 @@ impl Made {
             let Some(error) = stored.as_ref().err().filter(|error| is_passing(error)) else {
                 return stored;
             };
-            tracing::warn!(%error, "vectors wait for the database: {error}");
+            tracing::warn!(%error, "cannot store the vectors yet: {error}");
             tokio::time::sleep(BETWEEN_ATTEMPTS).await;
         }
     }

@@ -47,7 +47,7 @@ async fn read_frame(stream: &mut (impl AsyncRead + Unpin)) -> anyhow::Result<Vec
 
 fn parse_version(greeting: &[u8]) -> anyhow::Result<(u32, u32)> {
     let Some(properties) = greeting.strip_prefix(&START) else {
-        bail!("the broker does not speak AMQP 0-9-1");
+        bail!("the broker does not support AMQP 0-9-1");
     };
     let (_, properties) = parse_field_table(properties)
         .ok()
@@ -57,12 +57,12 @@ fn parse_version(greeting: &[u8]) -> anyhow::Result<(u32, u32)> {
         .get("version")
         .and_then(|it| it.as_long_string());
     let version = version
-        .context("the broker does not tell its version")?
+        .context("the broker did not report its version")?
         .to_string();
     let mut numbers = version.split('.').map(|number| number.parse().ok());
     match (numbers.next().flatten(), numbers.next().flatten()) {
         (Some(major), Some(minor)) => Ok((major, minor)),
-        _ => bail!("the broker's version is no number: {version}"),
+        _ => bail!("the broker's version is not a number: {version}"),
     }
 }
 

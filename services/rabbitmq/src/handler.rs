@@ -235,7 +235,7 @@ fn failed(broker: &Broker, error: &lapin::Error) -> Outcome {
 
 fn lost_with_it() -> HandlerError {
     HandlerError::retry(format!(
-        "{CONNECTIONS} connections to RabbitMQ were lost while the message was under way"
+        "{CONNECTIONS} connections to RabbitMQ were lost while the message was in flight"
     ))
 }
 
@@ -249,7 +249,7 @@ fn returned(route: &Route, attempt: u32) -> HandlerError {
 
 fn refused(route: &Route) -> HandlerError {
     HandlerError::retry(format!(
-        "the broker did not take the message for exchange {}",
+        "the broker rejected the message for exchange {}",
         route.exchange()
     ))
 }

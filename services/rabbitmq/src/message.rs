@@ -73,15 +73,13 @@ impl TaskMessage {
         for (what, length) in names {
             if length > LONGEST_NAME {
                 return Some(format!(
-                    "{what} has {length} bytes, and RabbitMQ takes {LONGEST_NAME}"
+                    "{what} has {length} bytes, but RabbitMQ allows at most {LONGEST_NAME}"
                 ));
             }
         }
         let trace = self.traceparent.as_ref().map_or(0, String::len);
         (trace > LONGEST_TRACEPARENT).then(|| {
-            format!(
-                "traceparent has {trace} bytes, and headers have room for {LONGEST_TRACEPARENT}"
-            )
+            format!("traceparent has {trace} bytes, but the limit is {LONGEST_TRACEPARENT}")
         })
     }
 

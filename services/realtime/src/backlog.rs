@@ -78,7 +78,7 @@ impl Backlog {
             return;
         }
         if self.bytes.load(SeqCst) + bytes > MOST_BYTES {
-            tracing::warn!("more changes wait than there is room for: everybody fetches again");
+            tracing::warn!("the change backlog is full: all clients must refetch");
             self.is_overrun.store(true, SeqCst);
             return self.interrupt();
         }

@@ -134,7 +134,7 @@ impl Client {
             tokio::select! {
                 () = self.shared.shutdown.cancelled() => return Some(Farewell {
                     code: close_code::RESTART,
-                    reason: "the service stops or restarts",
+                    reason: "the service is stopping or restarting",
                 }),
                 frame = socket.recv() => {
                     heard_at = Instant::now();
@@ -198,7 +198,7 @@ impl Client {
             }
             "heartbeat" | "presence" => self.reply(&message, "ok", &json!({})),
             _ => {
-                let reason = "only changes of tables are told here";
+                let reason = "only postgres_changes is supported";
                 self.reply(&message, "error", &json!({ "reason": reason }));
             }
         }
@@ -221,7 +221,7 @@ impl Client {
         if !message.topic.starts_with("realtime:") || message.topic.len() > MOST_TOPIC_BYTES {
             return self.refuse(
                 &message,
-                "a channel's topic begins with realtime:, and is short",
+                "a channel's topic must begin with realtime: and fit the length limit",
             );
         }
         if self.channels.len() >= MOST_CHANNELS {
@@ -317,8 +317,9 @@ impl Client {
         let others = others.map(|it| conditions(&it.follows)).sum::<usize>();
         if others + conditions(&admitted.follows) > MOST_CONDITIONS {
             self.channels.remove(topic);
-            let reason =
-                format!("a client has at most {MOST_CONDITIONS} conditions beside eq and in");
+            let reason = format!(
+                "a client may have at most {MOST_CONDITIONS} conditions other than eq and in"
+            );
             return self.refuse(&message, &reason);
         }
         let channel = Arc::new(Channel::new(
@@ -368,7 +369,7 @@ impl Client {
         match viewer {
             Ok(viewer) if viewer.is_like(&channel.viewer()) => channel.renew(Arc::new(viewer)),
             // The page has to fetch what this person sees.
-            Ok(_) => registry.interrupt([&channel], "somebody else is signed in now"),
+            Ok(_) => registry.interrupt([&channel], "a different user is now signed in"),
             Err(NotLetIn::Refused(reason)) => registry.close([&channel], &reason),
             Err(error @ NotLetIn::Unknown) => registry.interrupt([&channel], &error.to_string()),
         }

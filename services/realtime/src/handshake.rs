@@ -103,13 +103,13 @@ async fn check_key(key: &str, shared: &Shared) -> Result<(), Response> {
         Err(AuthError::KeysUnavailable) => StatusCode::SERVICE_UNAVAILABLE,
         Err(_) => StatusCode::UNAUTHORIZED,
     };
-    let reason = "the parameter apikey is neither a token that counts nor sb_publishable_...";
+    let reason = "the parameter apikey is neither a valid token nor sb_publishable_...";
     Err(refusal(refused, reason))
 }
 
 /// What a client is told that found no place.
 pub fn too_many() -> Response {
-    let reason = "there are too many connections, in all or from your address; close some";
+    let reason = "there are too many connections, in total or from your address; close some";
     refusal(StatusCode::SERVICE_UNAVAILABLE, reason)
 }
 

@@ -81,7 +81,7 @@ pub async fn serve(
     let pool = pool(url, &config.pool)?;
     let filters = pool_of_filters(url, &config.pool)?;
     let registry = Arc::new(Registry::default());
-    let (stream, state) = watch::channel(Stream::Away("the WAL is not read yet".to_owned()));
+    let (stream, state) = watch::channel(Stream::Away("WAL streaming has not started".to_owned()));
     let (backlog, waiting) = wal::backlog();
     let reader = Reader {
         address,
@@ -115,7 +115,7 @@ pub async fn serve(
     shared.clients.close();
     let heard = tokio::time::timeout(FAREWELL_TIMEOUT, shared.clients.wait());
     if heard.await.is_err() {
-        tracing::warn!("some clients did not hear that the service stops");
+        tracing::warn!("some clients were not notified of the shutdown");
     }
     tracing::info!("stopped");
     first_answer.outcome().await?;
@@ -130,7 +130,7 @@ async fn stay_small() {
     }
 }
 
-const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a database URL that can be used";
+const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a valid database URL";
 
 /// Names are looked up in no schema but Postgres' own: policies come with the names of others.
 fn pool(url: &str, args: &PoolArgs) -> anyhow::Result<PgPool> {

@@ -179,7 +179,7 @@ fn row(bytes: &mut Bytes, null: Value) -> anyhow::Result<Row> {
             b'u' => Value::Unknown,
             b't' => {
                 let length = bytes.try_get_u32()? as usize;
-                ensure!(length <= bytes.len(), "a value is cut off");
+                ensure!(length <= bytes.len(), "a value is truncated");
                 Value::Text(bytes.split_to(length).try_into()?)
             }
             other => bail!("a value of the unknown kind {other}"),
@@ -190,7 +190,7 @@ fn row(bytes: &mut Bytes, null: Value) -> anyhow::Result<Row> {
 
 fn string(bytes: &mut Bytes) -> anyhow::Result<String> {
     let end = bytes.iter().position(|byte| *byte == 0);
-    let text = bytes.split_to(end.context("a name without its end")?);
+    let text = bytes.split_to(end.context("a name is not terminated")?);
     bytes.advance(1);
     Ok(std::str::from_utf8(&text)?.to_owned())
 }

@@ -28,7 +28,7 @@ pub async fn until_seen(pool: &PgPool, transactions: &[u32]) -> sqlx::Result<()>
         waited += pause;
         pause *= 2;
     }
-    tracing::warn!("a transaction was committed and is not seen yet");
+    tracing::warn!("a committed transaction is not visible yet");
     Ok(())
 }
 

@@ -46,7 +46,7 @@ pub enum NotLetIn {
     /// The sentence is made for the client.
     #[error("{0}")]
     Refused(String),
-    #[error("the database cannot say just now who you are; try again")]
+    #[error("authentication is temporarily unavailable; try again")]
     Unknown,
 }
 
@@ -129,10 +129,10 @@ async fn standing(caller: &Caller, pool: &PgPool) -> Result<String, NotLetIn> {
         if as_caller::is_end_of_session(&error) {
             return NotLetIn::Refused("the session has ended; sign in again".to_owned());
         }
-        tracing::warn!(%error, "who a client is cannot be told: {error}");
+        tracing::warn!(%error, "Could not authenticate the client: {error}");
         NotLetIn::Unknown
     })?;
-    answer.ok_or_else(|| NotLetIn::Refused("this agent may not act now".to_owned()))
+    answer.ok_or_else(|| NotLetIn::Refused("this agent is not currently authorized".to_owned()))
 }
 
 #[cfg(test)]

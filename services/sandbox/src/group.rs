@@ -65,11 +65,15 @@ impl Groups {
         let controllers = fs::read_to_string(self.path.join("cgroup.controllers"))?;
         let has = |name: &&str| controllers.split_whitespace().any(|it| it == *name);
         if !CONTROLLERS.iter().all(has) {
-            return Err(io::Error::other("not all that is to be divided is here"));
+            return Err(io::Error::other(
+                "a required cgroup controller is unavailable",
+            ));
         }
         let members = fs::read_to_string(self.path.join("cgroup.procs"))?;
         if members.trim() != std::process::id().to_string() {
-            return Err(io::Error::other("others are in the same control group"));
+            return Err(io::Error::other(
+                "other processes are in the same control group",
+            ));
         }
         let own = self.path.join("runner");
         fs::create_dir_all(&own)?;

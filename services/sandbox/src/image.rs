@@ -56,8 +56,8 @@ impl Image {
         match folder.filter(|it| is_plain && it.is_dir()) {
             Some(folder) => Ok(Self::Folder(folder)),
             None => Err(RunnerError::Refused(format!(
-                "this machine has no image {name}: without a cluster there is {HOST}, which is its \
-                 own programs, and what is unpacked into folders of SANDBOX_IMAGES"
+                "this machine has no image {name}: use {HOST} (the machine's own programs) or an \
+                 image unpacked in SANDBOX_IMAGES"
             ))),
         }
     }

@@ -78,7 +78,7 @@ impl Machine {
     async fn start(&self, desired: &Desired) -> Result<Arc<Sandbox>, RunnerError> {
         if let Some(class) = &desired.runtime_class {
             return Err(RunnerError::Refused(format!(
-                "this machine has no runtime class {class}: only a cluster has"
+                "the runtime class {class} requires a Kubernetes cluster"
             )));
         }
         let image = Image::find(&desired.image, self.images.as_deref())?;
@@ -149,9 +149,9 @@ impl Runner for Machine {
             return trouble.clone();
         }
         let error = self.try_out().await.err();
-        let trouble = error.map(|error| format!("this machine can make none: {error}"));
+        let trouble = error.map(|error| format!("this machine cannot create sandboxes: {error}"));
         if let Some(trouble) = &trouble {
-            tracing::warn!("no sandboxes: {trouble}");
+            tracing::warn!("cannot create sandboxes: {trouble}");
         }
         *known = Some((Instant::now(), trouble.clone()));
         trouble
@@ -159,14 +159,14 @@ impl Runner for Machine {
 
     fn enforced(&self) -> String {
         let processors = match self.groups {
-            Some(_) => "Processors are shared out by the kernel",
-            None => "Processors are given whole",
+            Some(_) => "CPU time is limited by the kernel",
+            None => "CPUs are assigned as whole cores",
         };
         format!(
-            "Runs on this machine, by bubblewrap, and shares its kernel: weaker than a cluster. \
-             Nothing of the machine can be changed, no other process seen, and nobody reached but \
-             by an HTTP proxy those that egress lists. {processors}, processes are counted, and \
-             memory is looked at twice a second."
+            "Runs on this machine under bubblewrap and shares its kernel, so isolation is weaker \
+             than a cluster's. The sandbox cannot modify the host or see other processes, and \
+             reaches only its egress destinations, through an HTTP proxy. {processors}, the \
+             number of processes is limited, and memory is checked twice a second."
         )
     }
 
@@ -180,7 +180,7 @@ impl Runner for Machine {
             return Ok(sandbox.observed());
         }
         if desired.started_at.is_some() {
-            let reason = "what was in it is lost: its runner was stopped while it was suspended";
+            let reason = "its contents are lost: its runner was stopped while it was suspended";
             return Err(RunnerError::Refused(reason.to_owned()));
         }
         let sandbox = self.start(desired).await?;

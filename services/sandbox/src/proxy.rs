@@ -57,10 +57,10 @@ pub async fn serve(listener: TcpListener, egress: Egress) {
 async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
     let asked = timeout(PATIENCE, read_head(&mut client)).await;
     let Some((head, rest)) = asked.unwrap_or(Ok(None))? else {
-        return refuse(client, "400 Bad Request", "this proxy speaks HTTP").await;
+        return refuse(client, "400 Bad Request", "this proxy supports only HTTP").await;
     };
     let Some(wish) = Wish::read(&head) else {
-        let detail = "this proxy takes CONNECT host:port and http://host/ addresses";
+        let detail = "this proxy accepts only CONNECT host:port and http://host/ URLs";
         return refuse(client, "400 Bad Request", detail).await;
     };
     let addresses = match addresses(egress, &wish.host, wish.port).await {
@@ -78,7 +78,7 @@ async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
         return refuse(client, "403 Forbidden", &detail).await;
     }
     let Ok(Ok(mut server)) = timeout(PATIENCE, TcpStream::connect(&*addresses)).await else {
-        let detail = format!("{}:{} does not answer", wish.host, wish.port);
+        let detail = format!("{}:{} is not responding", wish.host, wish.port);
         return refuse(client, "502 Bad Gateway", &detail).await;
     };
     match wish.head {

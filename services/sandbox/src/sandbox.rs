@@ -45,7 +45,7 @@ const FIRST: usize = 2;
 /// In bytes.
 const LAST_WORDS: u64 = 2048;
 
-const NOT_RUN: &str = "the sandbox has ended, or has no room for another process";
+const NOT_RUN: &str = "the sandbox has ended or reached its process limit";
 
 /// The way out, until it is dropped.
 type Proxy = AbortOnDropHandle<()>;
@@ -102,11 +102,11 @@ impl End {
     };
     const RESTLESS: Self = Self {
         phase: Phase::Failed,
-        reason: Some("its processes did not stand still while it was suspended"),
+        reason: Some("its processes kept running while it was suspended"),
     };
     const COLLAPSED: Self = Self {
         phase: Phase::Failed,
-        reason: Some("its first process was ended, from within or by this machine"),
+        reason: Some("its first process was terminated, from inside the sandbox or by the host"),
     };
 }
 
@@ -251,7 +251,9 @@ impl Sandbox {
         let ended = memory::hold(others, self.memory_bytes);
         if ended > 0 {
             let most = self.memory_bytes / 1024 / 1024;
-            let words = format!("[processes ended, since {most} MiB is all there is: {ended}]\n");
+            let words = format!(
+                "[processes killed for exceeding the memory limit of {most} MiB: {ended}]\n"
+            );
             self.log.write(words.as_bytes());
         }
     }
@@ -326,7 +328,9 @@ impl Sandbox {
         drop(running.stdin);
         match timeout(ORDER, running.exit).await {
             Ok(Ok(0)) => Ok(()),
-            _ => Err(RunnerError::Later("it does not take its token".to_owned())),
+            _ => Err(RunnerError::Later(
+                "its token could not be delivered".to_owned(),
+            )),
         }
     }
 
@@ -349,7 +353,7 @@ impl Sandbox {
         wire::say(&self.control, RUN, &theirs.each_ref().map(AsFd::as_fd))?;
         drop(theirs);
         let sent = timeout(ORDER, self.send(&mut order, command)).await;
-        sent.map_err(|_| RunnerError::Later("the sandbox takes no orders".to_owned()))??;
+        sent.map_err(|_| RunnerError::Later("the sandbox is not accepting commands".to_owned()))??;
         let log = (!command.writes_archive).then(|| Arc::clone(&self.log));
         if let Some(log) = &log {
             log.write(format!("$ {}\n", command.command.join(" ")).as_bytes());
@@ -446,7 +450,7 @@ fn no_bubblewrap(error: io::Error) -> RunnerError {
         io::ErrorKind::NotFound => {
             "bubblewrap is not installed on this machine (Debian's package bubblewrap)".to_owned()
         }
-        _ => format!("bubblewrap does not start: {error}"),
+        _ => format!("bubblewrap failed to start: {error}"),
     })
 }
 
@@ -459,7 +463,7 @@ async fn last_words(mut child: Child) -> String {
         let _ = timeout(ORDER, stderr.read_to_end(&mut words)).await;
     }
     match String::from_utf8_lossy(&words).trim() {
-        "" => "the sandbox did not start, and did not say why".to_owned(),
+        "" => "the sandbox did not start and reported no error".to_owned(),
         words => format!("the sandbox did not start: {words}"),
     }
 }

@@ -215,7 +215,7 @@ fn understand(status: StatusCode, body: &[u8], token: &str) -> Answer {
     }
     let said = match &reply.description {
         Some(description) => format!("Telegram: {}", without(description, token)),
-        None => format!("Telegram answered {status}"),
+        None => format!("Telegram returned {status}"),
     };
     if let (true, Some(to)) = (
         status.is_client_error(),

@@ -73,7 +73,8 @@ async fn run(bot: Arc<Bot>, mut id: String, mut arriving: mpsc::UnboundedReceive
             Answer::Moved { to, .. } if moves < MOST_MOVES => {
                 moves += 1;
                 tracing::warn!(
-                    "chat {id} is now chat {to}, which is told from now on: change TELEGRAM_CHAT_ID"
+                    "chat {id} has migrated to chat {to}, which now receives the alerts: change \
+                     TELEGRAM_CHAT_ID"
                 );
                 id = to.to_string();
                 batch.into_iter().rev().for_each(|it| queue.push_front(it));

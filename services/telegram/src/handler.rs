@@ -78,7 +78,7 @@ impl OutboxHandler for Alerts {
 
     async fn trouble(&self) -> Option<String> {
         let is_heard = self.way.as_ref().is_none_or(|way| way.bot.is_heard());
-        (!is_heard).then(|| "Telegram did not take the last message".to_owned())
+        (!is_heard).then(|| "Telegram did not accept the last message".to_owned())
     }
 }
 

@@ -184,7 +184,8 @@ declare
     v_expires_at timestamptz := now() + interval '7 days';
 begin
     if devart_private.user_of(invite_user.email) is not null then
-        perform devart_private.refuse_argument('email', 'has an account already', '23505');
+        perform devart_private.refuse_argument(
+            'email', 'An account with this email address already exists.', '23505');
     end if;
     insert into devart_private.invitations (email, role, expires_at, invited_by)
     values (lower(invite_user.email), invite_user.app_role, v_expires_at, devart.my_user_id())
@@ -231,7 +232,8 @@ begin
     set role = set_user_role.app_role, invited_by = devart.my_user_id()
     where i.email = lower(set_user_role.email) and set_user_role.app_role is not null;
     if not found then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
 end
 $$;
@@ -253,7 +255,8 @@ begin
     get diagnostics v_withdrawn = row_count;
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
     if v_user_id is null and v_withdrawn = 0 then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
 end
 $$;
@@ -291,7 +294,8 @@ declare
     v_user_id uuid := devart_private.user_of(reset_password.email);
 begin
     if v_user_id is null then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
     perform devart_private.replace_password(v_user_id, reset_password.encrypted_password);
 end

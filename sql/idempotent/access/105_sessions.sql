@@ -269,7 +269,7 @@ begin
         v_user_id, (current_setting('request.jwt.claims')::jsonb ->> 'session_id')::uuid
     ) = 'session_not_found' then
         perform devart_private.refuse_argument(
-            'session_id', 'names a session that has ended; sign in again', '28000');
+            'session_id', 'The session has ended. Sign in again.', '28000');
     end if;
 end
 $$;

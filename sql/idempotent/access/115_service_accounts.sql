@@ -35,7 +35,7 @@ begin
     select a.* into v_account from devart.service_accounts a where a.id = p_account_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'account_id', format('names no service account: %s', p_account_id), 'P0002');
+            'account_id', format('No service account has the id %s.', p_account_id), 'P0002');
     end if;
     perform devart_private.require_role_of_account(v_account.role);
     return v_account;
@@ -59,7 +59,8 @@ begin
     perform devart_private.check_moment('expires_at', p_expires_at);
     if jsonb_array_length(devart_private.live_keys_of_account(p_account_id)) >= 2 then
         perform devart_private.refuse_argument(
-            'account_id', 'names an account with two live keys: revoke one first', '55000');
+            'account_id',
+            'The service account already has two active keys. Revoke one first.', '55000');
     end if;
     insert into devart_private.service_account_keys (
         key_id, account_id, key_sha256, issued_by, expires_at
@@ -123,7 +124,7 @@ begin
         perform devart_private.refuse_argument('role', 'must be given');
     elsif 'people' = any (v_scopes) then
         perform devart_private.refuse_argument(
-            'scopes', 'must not include people: that scope is for users, not service accounts');
+            'scopes', 'must not include `people`: that scope is for users, not service accounts');
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
             'scopes', 'must be empty for a viewer, which is a read-only role');
@@ -163,7 +164,7 @@ begin
       and k.revoked_at is null;
     if not found then
         perform devart_private.refuse_argument(
-            'key_id', 'names no live key of this account', 'P0002');
+            'key_id', 'The service account has no active key with this id.', 'P0002');
     end if;
 end
 $$;

@@ -11,7 +11,7 @@ begin
     perform devart_private.require_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
-            'user_id', 'names your own account: ask another admin to do this', '55000');
+            'user_id', 'You cannot do this to your own account. Ask another admin.', '55000');
     end if;
 end
 $$;
@@ -32,7 +32,7 @@ begin
     where a.id = p_user_id;
     if not found then
         perform devart_private.refuse_argument(
-            'user_id', 'names no user and no invitation', 'P0002');
+            'user_id', format('No user or invitation has the id %s.', p_user_id), 'P0002');
     end if;
     return v_email;
 end
@@ -134,7 +134,8 @@ begin
     if exists (select from auth.users u where u.id = set_user_role.user_id) then
         perform devart_private.give_role(set_user_role.user_id, set_user_role.role);
     elsif set_user_role.role is null then
-        perform devart_private.refuse_argument('role', 'must be given: or withdraw the invitation');
+        perform devart_private.refuse_argument(
+            'role', 'An invitation must have a role. To remove access, withdraw the invitation.');
     else
         perform devart_private.set_user_role(v_email, set_user_role.role);
     end if;

@@ -42,7 +42,7 @@ begin
     returning v.id into v_id;
     if (select count(*) from devart_private.saved_views v where v.user_id = v_person) > 100 then
         perform devart_private.refuse_argument(
-            'name', 'would be the 101st view: delete one first', '55000');
+            'name', 'You have reached the limit of 100 saved views. Delete one first.', '55000');
     end if;
     return v_id;
 end

@@ -18,7 +18,7 @@ begin
           and coalesce(k.expires_at > now(), true)
     ) >= 2 then
         perform devart_private.refuse_argument(
-            'agent_id', 'names an agent with two live keys: revoke one first', '55000');
+            'agent_id', 'The agent already has two active keys. Revoke one first.', '55000');
     end if;
     insert into devart_private.agent_api_keys (key_id, agent_id, key_sha256, expires_at)
     values (v_key_id, p_agent_id, devart.hash_api_key(v_key), p_expires_at);
@@ -80,7 +80,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if not exists (select from devart.agents a where a.id = p_agent_id) then
         perform devart_private.refuse_argument(
-            'agent_id', format('names no agent: %s', p_agent_id), 'P0002');
+            'agent_id', format('No agent has the id %s.', p_agent_id), 'P0002');
     end if;
 end
 $$;
@@ -111,7 +111,7 @@ begin
       and k.revoked_at is null;
     if not found then
         perform devart_private.refuse_argument(
-            'key_id', 'names no live key of this agent', 'P0002');
+            'key_id', 'The agent has no active key with this id.', 'P0002');
     end if;
 end
 $$;

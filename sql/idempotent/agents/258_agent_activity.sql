@@ -95,7 +95,7 @@ declare
     v_today date := (now() at time zone 'UTC')::date;
 begin
     if cardinality(agent_activity.agent_ids) > 1000 then
-        perform devart_private.refuse_argument('agent_ids', 'must be at most 1000');
+        perform devart_private.refuse_argument('agent_ids', 'must contain at most 1000 ids');
     elsif not devart_private.sees_all() then
         return;
     end if;

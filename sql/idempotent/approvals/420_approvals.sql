@@ -47,7 +47,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
-        perform devart_private.refuse_argument('subject', 'names an unsupported approval subject');
+        perform devart_private.refuse_argument('subject', 'is not a supported approval subject');
     end if;
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
@@ -146,11 +146,11 @@ begin
     end if;
     if (p_decision = 'substitute') <> (p_service_id is not null) then
         perform devart_private.refuse_argument(
-            'service_id', 'must be given with decision substitute and with no other');
+            'service_id', 'is required for the decision substitute, and not allowed otherwise');
     end if;
     if (p_decision = 'delegate') <> (p_delegate_to is not null) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'must be given with decision delegate and with no other');
+            'delegate_to', 'is required for the decision delegate, and not allowed otherwise');
     end if;
 end
 $$;
@@ -170,7 +170,7 @@ begin
             'must be %s for subject %s', array_to_string(v_decisions, ' or '), p_approval.subject));
     end if;
     if p_decision in ('reject', 'revise') and coalesce(p_comment, '') !~ '[^[:space:]]' then
-        perform devart_private.refuse_argument('comment', 'must say why');
+        perform devart_private.refuse_argument('comment', 'must give a reason');
     end if;
 end
 $$;
@@ -202,19 +202,18 @@ begin
     select a.* into v_approval from devart.approvals a where a.id = p_approval_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', format('names no approval: %s', p_approval_id), 'P0002');
+            'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
     end if;
     if v_approval.status <> 'PENDING' or v_approval.expires_at <= clock_timestamp() then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval that is decided or expired', '55000');
+            'approval_id', 'The approval has already been decided or has expired.', '55000');
     end if;
     execute format(
             'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose subject has since been changed or deleted',
-            '55000');
+            'approval_id', 'The subject of the approval has been changed or deleted.', '55000');
     end if;
     return v_approval;
 end

@@ -168,7 +168,7 @@ begin
         where a.id = new.approval_id and new.voter = any (devart_private.approval_interested(a))
     ) then
         perform devart_private.refuse_argument(
-            'voter', 'must not approve their own request', '23514');
+            'voter', 'You cannot approve your own request.', '23514');
     end if;
     return null;
 end
@@ -218,14 +218,14 @@ begin
         where d.approval_id = p_approval.id and p_delegate in (d.delegator, d.delegate)
     ) or p_delegate = any (p_approval.eligible_people) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'names a user who already has or had a vote on this request');
+            'delegate_to', 'The delegate already has or had a vote on this request.');
     end if;
     insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
     values (p_approval.id, v_person, p_delegate, p_comment);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
-            'delegate_to', format('names a user who cannot decide this request: %s', v_objection));
+            'delegate_to', format('The delegate cannot decide this request: %s', v_objection));
     end if;
     if not devart_private.can_be_approved(p_approval) then
         perform devart_private.refuse_argument('delegate_to', format(

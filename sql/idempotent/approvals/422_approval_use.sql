@@ -88,21 +88,21 @@ declare
     v_failed text;
 begin
     if devart_private.has_own_handlers(p_approval.subject) then
-        return 'names an approval that already took effect when it was decided';
+        return 'The approval already took effect when it was decided.';
     elsif p_approval.status = 'PENDING' then
-        return 'names an approval that is not decided yet';
+        return 'The approval is not decided yet.';
     elsif p_approval.status <> 'APPROVED' then
-        return 'names an approval that was not granted';
+        return 'The approval was not granted.';
     elsif p_digest is distinct from p_approval.digest then
-        return 'names an approval of another action: the action must match the '
-            'approved one exactly';
+        return 'The approval is for another action. The action must match the '
+            'approved one exactly.';
     elsif p_approval.consumed_at is not null then
-        return 'names an approval that was used already';
+        return 'The approval has already been used.';
     elsif not devart_private.still_counts(p_approval) then
-        return 'names an approval that is no longer valid';
+        return 'The approval is no longer valid.';
     end if;
     v_failed := devart_private.failed_precondition(p_approval);
-    return 'names an approval whose precondition does not hold: ' || v_failed;
+    return 'A precondition does not hold: ' || v_failed;
 end
 $$;
 
@@ -126,8 +126,9 @@ begin
     select a.* into v_approval from devart.approvals a
     where a.id = consume_approval.approval_id for update;
     if not found then
-        perform devart_private.refuse_argument('approval_id', format(
-            'names no approval: %s', consume_approval.approval_id), 'P0002');
+        perform devart_private.refuse_argument(
+            'approval_id',
+            format('No approval has the id %s.', consume_approval.approval_id), 'P0002');
     end if;
     if devart_private.is_api_caller()
        and not devart.is_my_task_in_progress(v_approval.subject_id) then

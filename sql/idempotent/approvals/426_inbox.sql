@@ -204,10 +204,9 @@ begin
     select t.* into v_task from devart.tasks t where t.id = acknowledge_failure.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', acknowledge_failure.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', acknowledge_failure.task_id), 'P0002');
     elsif v_task.status <> 'FAILED' then
-        perform devart_private.refuse_argument(
-            'task_id', 'names a task that has not failed', '55000');
+        perform devart_private.refuse_argument('task_id', 'The task has not failed.', '55000');
     end if;
     -- By then they have left the inbox by themselves.
     delete from devart_private.acknowledged_failures a

@@ -91,9 +91,8 @@ begin
     if not (v_verdict ->> 'admitted')::boolean then
         perform devart_private.refuse_argument(
             'approval_id',
-            format('names an approval whose amount cannot be reserved: %s',
-                   left(v_verdict ->> 'reason', 1000)),
-            '55000');
+            format('The requested amount cannot be reserved: %s',
+                   left(v_verdict ->> 'reason', 1000)), '55000');
     end if;
     if p_for_call then
         update devart.holds h set for_call = true where h.id = (v_verdict ->> 'hold_id')::uuid;
@@ -117,7 +116,7 @@ begin
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose task is no longer waiting', '55000');
+            'approval_id', 'The task is no longer waiting for this approval.', '55000');
     end if;
     if p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.

@@ -50,7 +50,7 @@ begin
             'subject', 'must be sandbox, publish or command');
     end if;
     if p_action is null or octet_length(p_action) not between 1 and 262144 then
-        perform devart_private.refuse_argument('action', 'must have 1 byte to 256 KiB');
+        perform devart_private.refuse_argument('action', 'must be 1 byte to 256 KiB long');
     end if;
     if p_key is null then
         perform devart_private.refuse_argument('key', 'must be given');
@@ -62,7 +62,7 @@ begin
     end if;
     if p_quorum not between v_quorum and 20 then
         perform devart_private.refuse_argument(
-            'quorum', format('must be from %s, the setting approval_quorum, to 20', v_quorum));
+            'quorum', format('must be from %s (the setting approval_quorum) to 20', v_quorum));
     end if;
     -- Its parts, too: compared, a year has 360 days, and many of them less their days have none.
     if p_expires_in not between interval '1 minute' and interval '365 days'
@@ -75,7 +75,8 @@ begin
     end if;
     perform devart_private.check_list('preconditions', p_preconditions);
     if cardinality(p_preconditions) > 20 then
-        perform devart_private.refuse_argument('preconditions', 'must be at most 20 expressions');
+        perform devart_private.refuse_argument(
+            'preconditions', 'must contain at most 20 expressions');
     end if;
     perform devart_private.check_precondition(c) from unnest(p_preconditions) c;
 end
@@ -91,9 +92,10 @@ declare
         where devart_private.objection_to_vote(p_approval, p, 'approve') is null);
 begin
     if p_approval.eligible_people is not null and v_able < p_approval.quorum then
-        perform devart_private.refuse_argument('eligible_people', format(
-            'names %s who may decide this, but the quorum is %s: approvers must be supervisors or '
-            'admins other than the requester', v_able, p_approval.quorum));
+        perform devart_private.refuse_argument(
+            'eligible_people',
+            format('has too few eligible approvers (%s) for a quorum of %s: approvers must be '
+                   'supervisors or admins other than the requester', v_able, p_approval.quorum));
     end if;
 end
 $$;

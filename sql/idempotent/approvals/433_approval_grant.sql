@@ -125,7 +125,7 @@ begin
     where g.id = end_grant.grant_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'grant_id', format('names no grant: %s', end_grant.grant_id), 'P0002');
+            'grant_id', format('No grant has the id %s.', end_grant.grant_id), 'P0002');
     end if;
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject = 'grant' and a.subject_id = end_grant.grant_id and a.status = 'PENDING';

@@ -29,7 +29,7 @@ begin
     order by a.created_at desc limit 1;
     if found then
         perform devart_private.refuse_argument(
-            'key', format('names a step that an approver sent back: %s', v_note), '55000');
+            'key', format('An approver sent back this step: %s', v_note), '55000');
     end if;
 end
 $$;
@@ -184,12 +184,12 @@ begin
     select s.* into v_step from devart.task_steps s
     where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
     if not found then
-        perform devart_private.refuse_argument('key', 'names no step of the task', 'P0002');
+        perform devart_private.refuse_argument(
+            'key', 'The task has no step with this key.', 'P0002');
     end if;
     if v_step.status <> 'ASKED' then
         perform devart_private.refuse_argument(
-            'key', format('names a step that is %s: it needs no approval', v_step.status),
-            '55000');
+            'key', format('The step is %s and needs no approval.', v_step.status), '55000');
     end if;
     update devart.task_steps s
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()

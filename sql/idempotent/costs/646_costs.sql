@@ -32,7 +32,7 @@ begin
     if not coalesce(usage_by.groups <@ '{day,service,agent,workflow,kind,unit}', false)
        or usage_by.groups = '{}' then
         perform devart_private.refuse_argument(
-            'groups', 'must be some of day, service, agent, workflow, kind and unit');
+            'groups', 'must contain only day, service, agent, workflow, kind or unit');
     end if;
     if not devart_private.sees_all() then
         return;

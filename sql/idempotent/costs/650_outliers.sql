@@ -200,11 +200,10 @@ begin
     select t.* into v_task from devart.tasks t where t.id = unflag_task.task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', unflag_task.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', unflag_task.task_id), 'P0002');
     end if;
     if not v_task.is_flagged then
-        perform devart_private.refuse_argument(
-            'task_id', 'names a task that is not flagged', '55000');
+        perform devart_private.refuse_argument('task_id', 'The task is not flagged.', '55000');
     end if;
     update devart.task_flags f
     set ended_at = now(), ended_by = devart_private.actor(), reason = unflag_task.reason,

@@ -50,17 +50,19 @@ begin
         v_event !~ '^[a-z][a-z_]{0,99}([.][a-z][a-z_]{0,99})?$'
         or devart_private.reads_github_event(split_part(v_event, '.', 1))
     ) then
-        perform devart_private.refuse_argument('event',
-            'must be pull_request, or another event that devart does not read itself: '
-            'issues.opened, push');
+        perform devart_private.refuse_argument(
+            'event',
+            'must be pull_request or an event that has no built-in handling, such as '
+            'issues.opened or push');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
-            'workflow', 'or required_capabilities must be given, and only one of them');
+            'workflow', 'Specify exactly one of workflow and required_capabilities.');
     elsif devart_private.newest_workflow(set_github_rule.workflow) is null
           and set_github_rule.workflow is not null then
-        perform devart_private.refuse_argument('workflow', format(
-            'names no workflow that can be started: %s', left(set_github_rule.workflow, 100)),
-            'P0002');
+        perform devart_private.refuse_argument(
+            'workflow',
+            format('No active workflow has the name %s.',
+                   left(set_github_rule.workflow, 100)), 'P0002');
     end if;
     v_capabilities := case when v_capabilities is not null
         then devart_private.canonical_capabilities(v_capabilities) end;
@@ -90,7 +92,7 @@ begin
     delete from devart.github_rules r where r.id = delete_github_rule.id;
     if not found then
         perform devart_private.refuse_argument(
-            'id', format('names no rule: %s', delete_github_rule.id), 'P0002');
+            'id', format('No rule has the id %s.', delete_github_rule.id), 'P0002');
     end if;
 end
 $$;

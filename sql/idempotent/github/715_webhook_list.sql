@@ -53,8 +53,8 @@ begin
         'delivery_id', v_number)) is null
     then
         perform devart_private.refuse_argument(
-            'delivery_id', 'cannot be redelivered: the GitHub bridge has never been started',
-            '55000');
+            'delivery_id',
+            'Redelivery is unavailable because the GitHub bridge has never been started.', '55000');
     end if;
     insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
     on conflict (guid) do update set asked_at = excluded.asked_at;

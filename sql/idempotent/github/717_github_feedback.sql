@@ -70,7 +70,8 @@ declare
 begin
     if coalesce(v_is_open, false) = (v_conclusion is not null) then
         perform devart_private.refuse_argument(
-            'check.conclusion', 'must be given unless status is in_progress, and only then');
+            'check.conclusion',
+            'must be omitted when status is in_progress, and is required otherwise');
     end if;
     return jsonb_build_object(
         'status', coalesce(p_check ->> 'status', 'completed'), 'conclusion', v_conclusion,
@@ -145,8 +146,9 @@ begin
     where l.id = (devart_private.link_of_task(p_task_id)).id
     for no key update;
     if not found then
-        perform devart_private.refuse_argument('task_id', format(
-            'names no task that is about a pull request: %s', p_task_id), 'P0002');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Task %s does not exist or has no pull request.', p_task_id), 'P0002');
     end if;
     return v_link;
 end
@@ -257,9 +259,10 @@ begin
     if lower(p_repository) not in (
         lower(v_pull_request.name), lower(coalesce(v_pull_request.about ->> 'repository', ''))
     ) or p_pull_number <> v_pull_request.pull_number then
-        perform devart_private.refuse_argument('repository', format(
-            'and pull_number must be what the task is about: %s',
-            devart_private.name_of_pull_request(v_pull_request)), '42501');
+        perform devart_private.refuse_argument(
+            'repository',
+            format('and pull_number must match the pull request of the task: %s',
+                   devart_private.name_of_pull_request(v_pull_request)), '42501');
     end if;
     return v_pull_request;
 end
@@ -276,7 +279,7 @@ begin
     if p_link.head_sha <> p_head then
         perform devart_private.refuse_argument(
             p_field || '.head_sha',
-            format('must be what the task is about: %s', left(p_link.head_sha, 100)));
+            format('must match the commit of the task: %s', left(p_link.head_sha, 100)));
     end if;
     return coalesce(p_link.head_sha, p_head, p_to.head_sha);
 end
@@ -314,7 +317,7 @@ begin
             'check.status', 'must be completed for a check that has no task');
     elsif v_head is null then
         perform devart_private.refuse_argument(
-            'check.head_sha', 'must be given: devart has not heard of this pull request');
+            'check.head_sha', 'is required because devart has no record of this pull request');
     end if;
     return v_check || jsonb_build_object(
         'kind', devart_private.name_of_feedback(p_link, p_given ->> 'kind'), 'head_sha', v_head,
@@ -516,8 +519,7 @@ begin
         if 100 <= (select count(*) from devart_private.github_said s where s.link_id = v_link.id)
         then
             perform devart_private.refuse_argument(
-                'task_id', 'names a task that has reached the limit of 100 posts to GitHub',
-                '55000');
+                'task_id', 'The task has reached the limit of 100 posts to GitHub.', '55000');
         end if;
     elsif github_feedback.approved then
         perform devart_private.refuse_argument(

@@ -109,7 +109,7 @@ begin
     end if;
     if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', task_pull_request.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', task_pull_request.task_id), 'P0002');
     end if;
     v_link := devart_private.link_of_task(task_pull_request.task_id);
     return (

@@ -13,13 +13,15 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if p_item.name is null
        or p_item.name !~ '^[a-z0-9][a-z0-9-]{0,38}/[a-z0-9][a-z0-9._-]{0,99}$' then
-        perform devart_private.refuse_argument('name',
-            'must be like owner/name: lowercase letters, digits and -, after the slash '
-            'also . and _');
+        perform devart_private.refuse_argument(
+            'name',
+            'must have the form owner/name and contain only lowercase letters, digits and - (also '
+            '. and _ after the slash)');
     end if;
     if devart_private.version_precedence(p_item.version) is null then
-        perform devart_private.refuse_argument('version',
-            'must be a semantic version without build metadata, as 1.2.0 or 2.0.0-beta.1');
+        perform devart_private.refuse_argument(
+            'version',
+            'must be a semantic version without build metadata, such as 1.2.0 or 2.0.0-beta.1');
     end if;
     perform devart_private.check_length('description', p_item.description, 4000);
     if cardinality(p_item.tags) > 20 or exists (
@@ -32,7 +34,7 @@ begin
     if p_item.repository_url !~ '^https?://[A-Za-z0-9.-]+(:[0-9]+)?(/[^[:space:]]*)?$'
        or char_length(p_item.repository_url) > 2000 then
         perform devart_private.refuse_argument(
-            'repository_url', 'must be an address that begins with https:// or http://');
+            'repository_url', 'must be a URL that begins with https:// or http://');
     end if;
     if p_item.type is null then
         perform devart_private.refuse_argument('type', 'must be AGENT or WORKFLOW');
@@ -64,7 +66,7 @@ begin
     limit 1;
     if found then
         perform devart_private.refuse_argument(
-            'services', format('names no service: %s', left(v_missing, 100)));
+            'services', format('refers to an unknown service: %s', left(v_missing, 100)));
     end if;
 end
 $$;
@@ -101,7 +103,7 @@ begin
     where i.name = publish_item.name limit 1;
     if v_type <> publish_item.type then
         perform devart_private.refuse_argument(
-            'type', format('must be %s, as that of the other versions', v_type));
+            'type', format('must be %s to match the other versions', v_type));
     end if;
     insert into devart.marketplace_items as i (
         name, version, type, description, tags, repository_url, manifest, digest, publisher, status)
@@ -135,9 +137,10 @@ begin
     select i.* into v_item from devart.marketplace_items i
     where i.name = p_name and i.version = p_version for no key update;
     if not found then
-        perform devart_private.refuse_argument('version', format(
-            'names nothing in the marketplace: %s %s', left(p_name, 200), left(p_version, 100)),
-            'P0002');
+        perform devart_private.refuse_argument(
+            'version',
+            format('The marketplace has no item %s with version %s.',
+                   left(p_name, 200), left(p_version, 100)), 'P0002');
     end if;
     return v_item;
 end
@@ -163,7 +166,7 @@ begin
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names a version that has not been approved yet', '55000');
+            'version', 'This version has not been approved yet.', '55000');
     end if;
     update devart.marketplace_items i
     set status = set_item_status.status, status_reason = set_item_status.reason

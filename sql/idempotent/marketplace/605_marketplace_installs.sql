@@ -13,13 +13,14 @@ begin
         p_version, (select m.version from devart.marketplace m where m.name = p_name))
     for share;
     if not found then
-        perform devart_private.refuse_argument('name', format(
-            'names nothing that can be installed: %s',
-            left(concat_ws(' ', p_name, p_version), 200)), 'P0002');
+        perform devart_private.refuse_argument(
+            'name',
+            format('No installable marketplace item matches %s.',
+                   left(concat_ws(' ', p_name, p_version), 200)), 'P0002');
     end if;
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names a version that has not been approved yet', '55000');
+            'version', 'This version has not been approved yet.', '55000');
     elsif v_item.status = 'yanked' then
         perform devart_private.refuse_argument(
             'version', concat_ws(': ', 'was yanked', v_item.status_reason), '55000');

@@ -49,7 +49,7 @@ begin
     if p_time_zone is distinct from 'UTC'
        and not exists (select from pg_timezone_names z where z.name = p_time_zone) then
         perform devart_private.refuse_argument(
-            'time_zone', format('names no time zone: %s', left(p_time_zone, 100)));
+            'time_zone', format('is not a known time zone: %s', left(p_time_zone, 100)));
     end if;
 end
 $$;

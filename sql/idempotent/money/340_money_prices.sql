@@ -114,7 +114,8 @@ begin
     where s.id = set_service_price.service_id for key share;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', set_service_price.service_id), 'P0002');
+            'service_id',
+            format('No service has the id %s.', set_service_price.service_id), 'P0002');
     end if;
     if exists (
         select from devart.service_prices p
@@ -154,7 +155,7 @@ begin
     select p.* into v_price from devart.service_prices p where p.id = p_price_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'price_id', format('names no price: %s', p_price_id), 'P0002');
+            'price_id', format('No price has the id %s.', p_price_id), 'P0002');
     end if;
     return v_price;
 end
@@ -179,7 +180,7 @@ begin
     v_price := devart_private.price_to_change(end_service_price.price_id);
     if v_price.effective_to < v_to then
         perform devart_private.refuse_argument(
-            'effective_to', 'must not be later than the end that the price has');
+            'effective_to', 'must not be later than the current end of the price');
     end if;
     if v_to > v_price.effective_from then
         update devart.service_prices p set effective_to = v_to
@@ -234,7 +235,8 @@ begin
           and p.effective_from < v_old.effective_from and p.effective_from >= v_from
     ) then
         perform devart_private.refuse_argument(
-            'effective_from', 'must be after the price before it and before its own end');
+            'effective_from',
+            'must be after the start of the previous price and before the end of this one');
     end if;
     update devart.service_prices p set effective_to = v_from
     where p.service_id = v_old.service_id and p.unit = v_old.unit

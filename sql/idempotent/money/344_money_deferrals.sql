@@ -157,7 +157,7 @@ begin
     where s.id = p_service_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', p_service_id), 'P0002');
+            'service_id', format('No service has the id %s.', p_service_id), 'P0002');
     end if;
     return v_service;
 end

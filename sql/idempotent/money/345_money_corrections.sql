@@ -84,12 +84,13 @@ begin
     select c.* into v_charge from devart.charges c where c.id = p_charge_id;
     if not found then
         perform devart_private.refuse_argument(
-            'charge_id', format('names no charge: %s', p_charge_id), 'P0002');
+            'charge_id', format('No charge has the id %s.', p_charge_id), 'P0002');
     end if;
     if v_charge.kind not in ('settle', 'overage') then
         perform devart_private.refuse_argument(
             'charge_id',
-            format('names a row of kind %s, not one of what was spent', v_charge.kind), '55000');
+            format('The ledger entry is of kind %s and does not record spending.',
+                   v_charge.kind), '55000');
     end if;
     perform h.id from devart.holds h where h.id = v_charge.hold_id for no key update;
     return v_charge;

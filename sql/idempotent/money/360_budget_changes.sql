@@ -32,7 +32,7 @@ begin
     select s.* into v_service from devart.service_registry s where s.id = p_service_id;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', p_service_id), 'P0002');
+            'service_id', format('No service has the id %s.', p_service_id), 'P0002');
     end if;
     return v_service;
 end
@@ -53,7 +53,7 @@ begin
     perform devart_private.require_supervisor('money');
     if num_nonnulls(increase_budget.amount_usd, increase_budget.budget_usd) <> 1 then
         perform devart_private.refuse_argument(
-            'amount_usd', 'or budget_usd must be given, and only one of them');
+            'amount_usd', 'Specify exactly one of amount_usd and budget_usd.');
     end if;
     perform devart_private.check_amount('amount_usd', increase_budget.amount_usd, 1e12);
     perform devart_private.check_amount('budget_usd', increase_budget.budget_usd, 1e21);
@@ -63,7 +63,7 @@ begin
     v_service := devart_private.service_to_change(increase_budget.service_id);
     if v_service.budget_usd is null then
         perform devart_private.refuse_argument(
-            'service_id', 'names a service without a limit', '55000');
+            'service_id', 'The service has no budget to increase.', '55000');
     end if;
     if increase_budget.budget_usd < v_service.budget_usd then
         perform devart_private.refuse_argument(
@@ -143,7 +143,7 @@ begin
     select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b;
     if not found then
         perform devart_private.refuse_argument(
-            'budget_id', format('names no budget: %s', p_budget_id), 'P0002');
+            'budget_id', format('No budget has the id %s.', p_budget_id), 'P0002');
     end if;
     return v_budget;
 end

@@ -30,10 +30,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin();
     if num_nonnulls(p_topic, p_ids) <> 1 then
-        perform devart_private.refuse_argument(
-            'ids', 'or topic must be given, and only one of them');
+        perform devart_private.refuse_argument('ids', 'Specify exactly one of ids and topic.');
     elsif cardinality(p_ids) > 1000 then
-        perform devart_private.refuse_argument('ids', 'must be at most 1000');
+        perform devart_private.refuse_argument('ids', 'must contain at most 1000 ids');
     end if;
 end
 $$;

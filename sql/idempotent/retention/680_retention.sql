@@ -130,8 +130,8 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'run_id',
-            'names a run that ended more than retention_days_tasks ago: its results may have gone',
-            '55000');
+            'The run ended more than retention_days_tasks days ago, so its results may have been '
+            'deleted.', '55000');
     end if;
 end
 $$;

@@ -17,7 +17,7 @@ declare
 begin
     if p_image is null then
         perform devart_private.refuse_argument(
-            'image', 'must be given, as the setting sandbox_image names none');
+            'image', 'is required because the setting sandbox_image is empty');
     elsif p_image !~ '^[A-Za-z0-9][A-Za-z0-9._/:@+-]*$' or char_length(p_image) > 500 then
         perform devart_private.refuse_argument(
             'image', 'must be the name of an image, of at most 500 characters');
@@ -52,7 +52,7 @@ begin
        or (v_asked #>> '{}')::numeric not between p_least and v_most then
         perform devart_private.refuse_argument(
             'resources.' || p_name,
-            format('must be a number from %s to %s, the setting sandbox_max_%s',
+            format('must be a number from %s to %s (the setting sandbox_max_%s)',
                    p_least, v_most, p_name));
     end if;
     return round((v_asked #>> '{}')::numeric, p_decimals);
@@ -74,7 +74,7 @@ begin
         where k not in ('cpu', 'memory_mib', 'disk_mib') limit 1;
         if found then
             perform devart_private.refuse_argument(
-                'resources', 'must have no other members than cpu, memory_mib and disk_mib');
+                'resources', 'must contain only cpu, memory_mib and disk_mib');
         end if;
     end if;
     return jsonb_build_object(
@@ -168,7 +168,8 @@ declare
     v_wrong text;
 begin
     if array_ndims(p_egress) > 1 or cardinality(p_egress) > 100 then
-        perform devart_private.refuse_argument('egress', 'must be a list of at most 100');
+        perform devart_private.refuse_argument(
+            'egress', 'must be a list of at most 100 destinations');
     end if;
     v_egress := array(
         select distinct devart_private.canonical_target(e) collate "C"
@@ -176,9 +177,10 @@ begin
     select coalesce(e, 'null') into v_wrong from unnest(v_egress) e
     where not coalesce(devart_private.is_egress(e), false) limit 1;
     if found then
-        perform devart_private.refuse_argument('egress', format(
-            'must be names with a port (host:443) or networks (10.1.0.0/16), and not of the '
-            'machine itself: %s', left(v_wrong, 100)));
+        perform devart_private.refuse_argument(
+            'egress',
+            format('must contain only hosts with a port (host:443) or networks (10.1.0.0/16), and '
+                   'no local addresses: %s', left(v_wrong, 100)));
     end if;
     return v_egress;
 end
@@ -302,14 +304,16 @@ begin
     if v_most_of_agent <= (
         select count(*) from devart.agent_sandboxes s
         where s.agent_id = p_agent_id and s.ended_at is null) then
-        perform devart_private.refuse_argument('agent_id', format(
-            'names an agent that has %s sandboxes, which is the limit (the setting '
-            'max_sandboxes_per_agent)', v_most_of_agent), '53400');
+        perform devart_private.refuse_argument(
+            'agent_id',
+            format('The agent has reached its limit of %s sandboxes (the setting '
+                   'max_sandboxes_per_agent).', v_most_of_agent), '53400');
     elsif v_most <= (
         select count(*) from devart.agent_sandboxes s where s.ended_at is null) then
-        perform devart_private.refuse_argument('agent_id', format(
-            'cannot have a sandbox: there are %s already (the setting max_sandboxes)', v_most),
-            '53400');
+        perform devart_private.refuse_argument(
+            'agent_id',
+            format('The limit of %s sandboxes has been reached (the setting max_sandboxes).',
+                   v_most), '53400');
     end if;
 end
 $$;
@@ -337,8 +341,7 @@ begin
     perform devart_private.require_agent(p_agent_id);
     if exists (
         select from devart.agents a where a.id = p_agent_id and a.status = 'DEACTIVATED') then
-        perform devart_private.refuse_argument(
-            'agent_id', 'names an agent that is deactivated', '55000');
+        perform devart_private.refuse_argument('agent_id', 'The agent is deactivated.', '55000');
     end if;
     return p_agent_id;
 end
@@ -363,7 +366,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     elsif not coalesce(
         v_task.status = 'IN_PROGRESS' and v_task.agent_id = p_agent_id
         and v_task.lease_expires_at > clock_timestamp()
@@ -423,8 +426,9 @@ begin
     perform devart_private.check_sandbox_image(v_sandbox.image);
     if request_sandbox.ttl_seconds is null
        or request_sandbox.ttl_seconds not between 1 and v_most_seconds then
-        perform devart_private.refuse_argument('ttl_seconds', format(
-            'must be from 1 to %s, the setting sandbox_max_seconds', v_most_seconds));
+        perform devart_private.refuse_argument(
+            'ttl_seconds',
+            format('must be from 1 to %s (the setting sandbox_max_seconds)', v_most_seconds));
     end if;
     if request_sandbox.runtime_class !~ '^[a-z0-9]([a-z0-9.-]{0,98}[a-z0-9])?$' then
         perform devart_private.refuse_argument(

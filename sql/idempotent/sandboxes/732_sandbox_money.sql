@@ -24,7 +24,9 @@ begin
     select s.id into v_id from devart.service_registry s where s.name = v_name;
     if not found then
         perform devart_private.refuse_argument(
-            'sandbox_service', format('names no service: %s', left(v_name, 200)), '55000');
+            'sandbox_service',
+            format('The setting sandbox_service refers to an unknown service: %s',
+                   left(v_name, 200)), '55000');
     end if;
     -- With a price for one unit only, the other is refused.
     if devart_private.has_prices(v_id, '{"cpu_second": 1}')

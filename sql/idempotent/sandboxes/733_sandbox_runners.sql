@@ -46,7 +46,8 @@ begin
     for share;
     if not found then
         perform devart_private.refuse_argument(
-            'lease_token', 'has ended: another process now runs these sandboxes', '55P03');
+            'lease_token',
+            'The lease has ended. Another process now runs these sandboxes.', '55P03');
     end if;
 end
 $$;

@@ -14,7 +14,7 @@ begin
     select s.* into v_sandbox from devart.agent_sandboxes s where s.id = p_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'sandbox_id', format('names no sandbox: %s', p_id), 'P0002');
+            'sandbox_id', format('No sandbox has the id %s.', p_id), 'P0002');
     elsif v_sandbox.agent_id <> v_me then
         raise exception 'the sandbox is another agent''s' using errcode = '42501';
     end if;
@@ -29,9 +29,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if p_sandbox.ended_at is not null or p_sandbox.status = 'TERMINATING' then
         perform devart_private.refuse_argument(
-            'sandbox_id', concat_ws(
-                ': ', format('names a sandbox that is %s', p_sandbox.status), p_sandbox.reason),
-            '55000');
+            'sandbox_id',
+            concat_ws(': ', format('The sandbox is %s', p_sandbox.status), p_sandbox.reason),
+                      '55000');
     end if;
 end
 $$;
@@ -59,9 +59,10 @@ begin
     perform devart_private.require_right_to_token(v_sandbox.task_id);
     perform devart_private.check_json(v_detail, 'detail', 2097152);
     if v_sandbox.status <> 'RUNNING' then
-        perform devart_private.refuse_argument('sandbox_id', concat_ws(
-            ': ', format('names a sandbox that is %s', v_sandbox.status), v_sandbox.reason,
-            v_sandbox.phase_reason), '55000');
+        perform devart_private.refuse_argument(
+            'sandbox_id',
+            concat_ws(': ', format('The sandbox is %s', v_sandbox.status), v_sandbox.reason,
+                      v_sandbox.phase_reason), '55000');
     end if;
     perform devart_private.require_sandbox_lease(v_sandbox);
     if use_sandbox.action in ('exec', 'write') then
@@ -92,8 +93,9 @@ begin
        and not p_sandbox.is_opened_by_people and not devart_private.may_open_network()
        and 'egress' = any (devart.acts_to_approve(p_sandbox.task_id)) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox that reaches the network without approval, and its '
-            'agent now has untrusted input: request a new sandbox', '55000');
+            'sandbox_id',
+            'The sandbox has network access without approval, and its agent now has untrusted '
+            'input. Request a new sandbox.', '55000');
     end if;
 end
 $$;
@@ -110,7 +112,7 @@ begin
         where i.sandbox_id = p_sandbox.id and t.status = 'IN_PROGRESS'
           and t.lease_expires_at > clock_timestamp()) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox whose lease has ended', '55P03');
+            'sandbox_id', 'The lease of the sandbox has ended.', '55P03');
     end if;
 end
 $$;
@@ -129,9 +131,10 @@ begin
     if extend_sandbox.seconds is null or extend_sandbox.seconds < 1
        or v_sandbox.expires_at + make_interval(secs => extend_sandbox.seconds)
            > clock_timestamp() + make_interval(secs => v_most_seconds) then
-        perform devart_private.refuse_argument('seconds', format(
-            'must be 1 or more, and the sandbox end in at most %s seconds, the setting '
-            'sandbox_max_seconds', v_most_seconds));
+        perform devart_private.refuse_argument(
+            'seconds',
+            format('must be at least 1, and the sandbox must expire within %s seconds (the '
+                   'setting sandbox_max_seconds)', v_most_seconds));
     end if;
     update devart.agent_sandboxes s
     set expires_at = s.expires_at + make_interval(secs => extend_sandbox.seconds),

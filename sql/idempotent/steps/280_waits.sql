@@ -28,10 +28,8 @@ begin
     if found then
         perform devart_private.refuse_argument(
             'lease_token',
-            format('belongs to a task whose step %s is still running: finish it before '
-                'the task waits',
-                   v_key),
-            '55000');
+            format('The task cannot wait while step %s is still running. Finish the step first.',
+                   v_key), '55000');
     end if;
 end
 $$;
@@ -111,10 +109,11 @@ begin
     perform devart_private.refuse_running_step(p_task_id);
     select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
-        perform devart_private.refuse_argument('lease_token', format(
-            'belongs to an agent that already has %s waiting tasks, which is the limit (the '
-            'setting max_tasks_waiting_per_agent)',
-            devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
+        perform devart_private.refuse_argument(
+            'lease_token',
+            format('The agent has reached its limit of %s waiting tasks (the setting '
+                   'max_tasks_waiting_per_agent).',
+                   devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
     end if;
     -- Before the status: it is refused without anything to wait for.
     insert into devart.task_waits (

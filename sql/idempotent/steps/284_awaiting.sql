@@ -84,7 +84,8 @@ begin
     end if;
     perform devart_private.check_length('name', p_name, 100);
     if p_key is null or char_length(p_key) > 200 then
-        perform devart_private.refuse_argument('key', 'must be given, of at most 200 characters');
+        perform devart_private.refuse_argument(
+            'key', 'is required and must be at most 200 characters long');
     end if;
     perform devart_private.check_json(p_payload, p_payload_name, 262144);
 end

@@ -350,7 +350,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = why.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', why.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', why.task_id), 'P0002');
     end if;
     v_why := case v_task.status
         when 'TODO' then devart_private.why_todo(v_task)

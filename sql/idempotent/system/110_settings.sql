@@ -342,7 +342,8 @@ begin
     returning s.* into v_setting;
     if not found then
         perform devart_private.refuse_argument(
-            'key', format('names a setting of an older version: %s', reset_setting.key), 'P0002');
+            'key',
+            format('The setting %s belongs to an older version.', reset_setting.key), 'P0002');
     end if;
     return v_setting;
 end

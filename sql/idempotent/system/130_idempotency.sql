@@ -69,7 +69,7 @@ begin
             @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
-            'task_id', 'names a task whose lease is lost', '55P03');
+            'task_id', 'The lease of the task has been lost.', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,

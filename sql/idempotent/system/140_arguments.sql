@@ -1,16 +1,18 @@
--- How functions refuse an argument: the message begins with its name, for people, and DETAIL is a
--- JSON object that names it, {"field": "<name>"}, for programs. (Native functions:
+-- How functions refuse an argument: the message is for users, and DETAIL is a JSON object that
+-- names the argument, {"field": "<name>"}, for programs. (Native functions:
 -- pg_devart/src/error.rs.)
 
--- Raises "<p_field> <p_problem>". Errors: p_errcode. A function that runs with its caller's rights
--- may not come here and writes DETAIL itself, as create_task does.
+-- Raises "<p_field> <p_problem>", or p_problem alone if it starts with a capital letter.
+-- Errors: p_errcode. A function that runs with its caller's rights cannot call this one and writes
+-- DETAIL itself, as create_task does.
 create or replace function devart_private.refuse_argument(
     p_field text, p_problem text, p_errcode text default '22023'
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    raise exception '% %', p_field, p_problem
+    raise exception '%',
+        case when p_problem ~ '^[A-Z]' then p_problem else concat_ws(' ', p_field, p_problem) end
         using errcode = p_errcode, detail = jsonb_build_object('field', p_field)::text;
 end
 $$;
@@ -48,7 +50,7 @@ begin
     if array_ndims(p_list) > 1 or array_lower(p_list, 1) <> 1
        or exists (select from unnest(p_list) e where e is null) then
         perform devart_private.refuse_argument(
-            p_field, 'must be a list of one dimension, counted from 1, without nulls');
+            p_field, 'must be a one-dimensional array with a lower bound of 1 and no nulls');
     end if;
 end
 $$;

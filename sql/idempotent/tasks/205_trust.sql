@@ -223,7 +223,7 @@ begin
     select t.* into v_before from devart.tasks t where t.id = trust_task.task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', trust_task.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', trust_task.task_id), 'P0002');
     end if;
     if v_before.trust = 'internal' then
         return v_before;
@@ -274,7 +274,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', acts_to_approve.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', acts_to_approve.task_id), 'P0002');
     end if;
     -- An agent may do in the name of one task what strangers wrote in another that it can read.
     select case when r.task_ids is null then 'internal' else 'external' end, r.repository

@@ -53,7 +53,7 @@ begin
        or exists (
            select from unnest(p_capabilities) c where char_length(c) not between 1 and 100) then
         perform devart_private.refuse_argument(
-            p_field, 'must be of 1 to 100 characters each, and of 2,000 bytes together');
+            p_field, 'must be 1 to 100 characters each and at most 2,000 bytes in total');
     end if;
     if not devart_private.is_api_caller() then
         return;

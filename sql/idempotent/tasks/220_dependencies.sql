@@ -49,13 +49,13 @@ begin
     end if;
     if v_status is null then
         perform devart_private.refuse_argument(
-            'depends_on', format('names no task: %s', new.depends_on), '23503');
+            'depends_on', format('No task has the id %s.', new.depends_on), '23503');
     end if;
     perform from devart.tasks t where t.id = new.task_id for no key update;
     perform devart_private.refuse_circle(new.task_id, new.depends_on);
     if v_status in ('FAILED', 'CANCELLED') then
         perform devart_private.refuse_argument(
-            'depends_on', format('names a task that is %s', v_status));
+            'depends_on', format('A task cannot depend on a task that is %s.', v_status));
     end if;
     return new;
 end

@@ -304,12 +304,11 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     end if;
     if v_task.status <> all (p_states) then
         perform devart_private.refuse_argument(
-            'task_id', format('names a task that is %s and cannot be %s', v_task.status, p_verb),
-            '55000');
+            'task_id', format('The task is %s and cannot be %s.', v_task.status, p_verb), '55000');
     end if;
     return v_task;
 end
@@ -377,9 +376,10 @@ begin
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task that depends on task %s, which is CANCELLED: retry that first',
-            v_cancelled), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('The task depends on task %s, which is CANCELLED. Retry that task first.',
+                   v_cancelled), '55000');
     end if;
     update devart.tasks t
     set status = 'TODO', retry_count = 0, rescue_count = 0, run_at = null,

@@ -65,7 +65,7 @@ begin
           = coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     elsif v_task.request_digest is distinct from p_digest then
         perform devart_private.refuse_argument(
             'idempotency_key', 'was used for another task', '23505');

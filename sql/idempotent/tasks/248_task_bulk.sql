@@ -34,7 +34,7 @@ begin
             'action', 'must be cancel, retry, delete, pause or resume');
     elsif not coalesce(cardinality(change_tasks.task_ids) between 1 and 200, false)
        or array_position(array(select unnest(change_tasks.task_ids)), null) is not null then
-        perform devart_private.refuse_argument('task_ids', 'must be 1 to 200 ids');
+        perform devart_private.refuse_argument('task_ids', 'must contain 1 to 200 ids');
     end if;
     perform devart_private.check_length('reason', change_tasks.reason, 1000);
     perform devart_private.require_supervisor(

@@ -117,7 +117,7 @@ begin
         when 'task' then exists (select from devart.tasks t where t.id = p_id)
     end) then
         perform devart_private.refuse_argument(
-            'id', format('names no %s: %s', p_scope, p_id), 'P0002');
+            'id', format('No %s has the id %s.', p_scope, p_id), 'P0002');
     end if;
 end
 $$;

@@ -63,7 +63,7 @@ begin
     end if;
     if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
         perform devart_private.refuse_argument(
-            'user_id', format('names no user with a role: %s', v_user_id), 'P0002');
+            'user_id', format('User %s does not exist or has no role.', v_user_id), 'P0002');
     end if;
     code := devart_private.new_telegram_code();
     expires_at := now() + interval '10 minutes';

@@ -71,7 +71,7 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             format('templates.%s.%s', p_template ->> 'key', v_field),
-            format('names no service: %s', left(v_named, 100)));
+            format('refers to an unknown service: %s', left(v_named, 100)));
     end if;
     return v_service_id;
 end
@@ -179,8 +179,8 @@ begin
     returning w.* into v_workflow;
     if not found then
         perform devart_private.refuse_argument(
-            'workflow_id', format('names no workflow: %s', set_workflow_activation.workflow_id),
-            'P0002');
+            'workflow_id',
+            format('No workflow has the id %s.', set_workflow_activation.workflow_id), 'P0002');
     end if;
     return v_workflow;
 end

@@ -55,7 +55,7 @@ begin
     select w.* into v_workflow from devart.workflows w where w.id = p_workflow_id for key share;
     if not found then
         perform devart_private.refuse_argument(
-            'workflow_id', format('names no workflow: %s', p_workflow_id), 'P0002');
+            'workflow_id', format('No workflow has the id %s.', p_workflow_id), 'P0002');
     end if;
     v_variables := devart_private.fill_variables(
         v_workflow.variables_schema, coalesce(p_variables, '{}'));
@@ -72,9 +72,10 @@ begin
         perform devart_private.require_same_by_now(
             'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
         if not v_workflow.is_active then
-            perform devart_private.refuse_argument('workflow_id', format(
-                'names a workflow that is not active: %s, version %s', v_workflow.name,
-                v_workflow.version), '55000');
+            perform devart_private.refuse_argument(
+                'workflow_id',
+                format('Workflow %s, version %s, is not active.',
+                       v_workflow.name, v_workflow.version), '55000');
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
@@ -154,7 +155,7 @@ begin
     select r.status into v_status from devart.workflow_runs r
     where r.id = check_workflow_completion.run_id;
     if not found then
-        raise exception 'run_id names no run: %', check_workflow_completion.run_id
+        raise exception 'No run has the id %.', check_workflow_completion.run_id
             using errcode = 'P0002', detail = '{"field": "run_id"}';
     end if;
     return v_status;
@@ -175,12 +176,11 @@ begin
     select r.* into v_run from devart.workflow_runs r where r.id = p_run_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'run_id', format('names no run: %s', p_run_id), 'P0002');
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
     end if;
     if v_run.status <> all (p_states) then
         perform devart_private.refuse_argument(
-            'run_id', format('names a run that is %s and cannot be %s', v_run.status, p_verb),
-            '55000');
+            'run_id', format('The run is %s and cannot be %s.', v_run.status, p_verb), '55000');
     end if;
     return v_run;
 end

@@ -97,7 +97,7 @@ begin
     end if;
     if v_schedule.id is null then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', next_starts.schedule_id), 'P0002');
+            'schedule_id', format('No schedule has the id %s.', next_starts.schedule_id), 'P0002');
     end if;
     for v_place in 1 .. next_starts.n loop
         v_at := devart_private.next_start(v_schedule.cron, v_schedule.time_zone, v_at);
@@ -274,7 +274,8 @@ begin
     where s.id = update_schedule.schedule_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', update_schedule.schedule_id), 'P0002');
+            'schedule_id',
+            format('No schedule has the id %s.', update_schedule.schedule_id), 'P0002');
     end if;
     v_schedule := jsonb_populate_record(v_schedule, update_schedule.changes);
     update devart.schedules s
@@ -298,7 +299,8 @@ begin
     delete from devart.schedules s where s.id = delete_schedule.schedule_id;
     if not found then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', delete_schedule.schedule_id), 'P0002');
+            'schedule_id',
+            format('No schedule has the id %s.', delete_schedule.schedule_id), 'P0002');
     end if;
 end
 $$;

@@ -352,8 +352,10 @@ begin
            -- It ends as soon as what compensates has.
            or r.reason is not null and not k.compensates);
     if found then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task of run %s, which went on without it: retry the run', v_run_id), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Run %s has continued without this task. Retry the run instead.',
+                   v_run_id), '55000');
     end if;
 end
 $$;

@@ -31,7 +31,9 @@ begin
     where t.workflow_id = v_from.workflow_id and t.key = fork_run.from_key and not t.compensates;
     if not found then
         perform devart_private.refuse_argument(
-            'from_key', format('names no template: %s', left(fork_run.from_key, 100)));
+            'from_key',
+            format('The workflow has no task template with the key %s.',
+                   left(fork_run.from_key, 100)));
     end if;
     v_before := array(
         with recursive earlier (position) as (
@@ -58,8 +60,10 @@ begin
       and n.status not in ('DONE', 'SKIPPED')
     limit 1;
     if found then
-        perform devart_private.refuse_argument('from_key', format(
-            'names a template after %s, which did not succeed in that run', v_open), '55000');
+        perform devart_private.refuse_argument(
+            'from_key',
+            format('Cannot fork from this task template: it comes after %s, which did not succeed '
+                   'in that run.', v_open), '55000');
     end if;
     select * into v_started from devart_private.start_run(
         v_from.workflow_id,
@@ -162,8 +166,10 @@ begin
         v_reader := devart_private.reader_of_task(old);
     end if;
     if v_reader is not null then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task whose result run %s may read, which has not ended', v_reader), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Run %s has not ended and may still read the result of this task.',
+                   v_reader), '55000');
     end if;
     return old;
 end

@@ -53,7 +53,10 @@ async fn what_cannot_be_done_to_one_task_hinders_no_other() -> Result<()> {
     let of = |outcomes: &Value, id: Uuid| one(outcomes, "task_id", &id.to_string()).clone();
     assert_eq!(of(&outcomes, open)["status"], "CANCELLED");
     assert_eq!(of(&outcomes, open)["problem"], Value::Null);
-    for (id, words) in [(ended, "cannot be cancelled"), (missing, "names no task")] {
+    for (id, words) in [
+        (ended, "cannot be cancelled"),
+        (missing, "No task has the id"),
+    ] {
         let outcome = of(&outcomes, id);
         let problem = outcome["problem"].as_str().context("a problem")?;
         assert!(problem.contains(words), "{problem}");

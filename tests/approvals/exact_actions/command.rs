@@ -48,7 +48,7 @@ async fn the_command_shows_every_byte_and_votes_as_whom_it_is_told() -> Result<(
             "voted on this already",
         ),
         (&["approve", &id], true, "Approved"),
-        (&["reject", &id, "late"], false, "decided or expired"),
+        (&["reject", &id, "late"], false, "decided or has expired"),
         (&["inbox"], true, "The inbox is empty"),
     ] {
         let (succeeded, said) = devart(arguments)?;

@@ -74,8 +74,8 @@ async fn a_name_leads_to_no_private_address_whoever_owns_it() -> Result<()> {
     let id = world.sandbox(json!({"egress": [&target]})).await?;
     let reach = format!("curl -s http://{target}/; :");
     for (lead_to, words) in [
-        (&*address, "which is not on the internet"),
-        ("10.9.8.7", "partner.example leads to 10.9.8.7"),
+        (&*address, "which is not a public address"),
+        ("10.9.8.7", "partner.example resolves to 10.9.8.7"),
     ] {
         hosts.change(&format!("{lead_to} partner.example"))?;
         let told = world.machine.sh(id, &reach).await?;

@@ -15,7 +15,7 @@ async fn where_nobody_may_make_namespaces_a_request_is_refused_in_words() -> Res
     let _runner = LocalRunner::start_unable(&db).await?;
     let trouble = trouble(&db).await?.expect("it cannot");
     assert!(
-        trouble.starts_with("this machine can make none: "),
+        trouble.starts_with("this machine cannot create sandboxes: "),
         "{trouble}"
     );
     let agent = db.agent(&[]).await?;
@@ -33,7 +33,7 @@ async fn an_image_or_a_class_that_is_not_here_is_refused_in_words() -> Result<()
         (json!({"image": "python:3.14"}), "has no image python:3.14"),
         (
             json!({"runtime_class": "gvisor"}),
-            "has no runtime class gvisor",
+            "runtime class gvisor requires a Kubernetes cluster",
         ),
     ] {
         let mut all = json!({"agent_id": world.agent.id, "image": "host"});

@@ -38,13 +38,13 @@ test("a schema that declares nothing has no form", () => {
 });
 
 test("a refusal is told beside the variable that it is about", () => {
-  expect(errorsByVariable('Variables.who must fit: 5 is not of type "string".')).toEqual({
+  expect(errorsByVariable('Variables.who does not match the schema: 5 is not of type "string".')).toEqual({
     who: '5 is not of type "string".',
   });
-  expect(errorsByVariable("Variables.texts[2].url must fit: it is too long.")).toEqual({
+  expect(errorsByVariable("Variables.texts[2].url does not match the schema: it is too long.")).toEqual({
     texts: "It is too long.",
   });
-  expect(errorsByVariable('Variables must fit: "who" is a required property.')).toEqual({
+  expect(errorsByVariable('Variables does not match the schema: "who" is a required property.')).toEqual({
     who: "This field is required.",
   });
   expect(errorsByVariable("Something else.")).toEqual({ "": "Something else." });

@@ -57,9 +57,9 @@ export function missingOf(schema: JsonSchema, values: Variables): string | undef
 /** A refusal by the variable that it is about; under "" what is about none. */
 export function errorsByVariable(error: string | null): Record<string, string> {
   if (!error) return {};
-  const [, named, why] = /^\w+\.([^\s.[]+)\S* must fit: (.*)$/s.exec(error) ?? [];
+  const [, named, why] = /^\w+\.([^\s.[]+)\S* does not match the schema: (.*)$/s.exec(error) ?? [];
   if (named && why) return { [named]: asSentence(why) };
-  const [, missing] = /^(?:\w+ must fit: )?"([^"]+)" is a required property/.exec(error) ?? [];
+  const [, missing] = /^(?:\w+ does not match the schema: )?"([^"]+)" is a required property/.exec(error) ?? [];
   return missing ? { [missing]: texts.needed } : { "": error };
 }
 

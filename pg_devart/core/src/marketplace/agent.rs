@@ -12,7 +12,7 @@ pub fn check_program(manifest: &Value) -> Result<(), ArgumentError> {
     match manifest.get("image").is_some() == manifest.get("repository").is_some() {
         true => Err(ArgumentError::new(
             "image",
-            "must be given, or repository, and not both",
+            "or repository must be given, but not both",
         )),
         false => Ok(()),
     }

@@ -95,7 +95,7 @@ fn check_head(definition: &Definition) -> Result<(), ArgumentError> {
         return head("timeout_seconds", "must be 1 to 31536000");
     }
     if !(1..=MOST_TEMPLATES).contains(&definition.templates.len()) {
-        return head("templates", "must be 1 to 2000");
+        return head("templates", "must contain 1 to 2000 task templates");
     }
     Ok(())
 }
@@ -122,7 +122,7 @@ fn check_key(number: usize, key: &str) -> Result<(), ArgumentError> {
     is_plain.then_some(()).ok_or_else(|| {
         ArgumentError::new(
             format!("templates.{number}.key"),
-            "must be 1 to 60 of a to z, 0 to 9 and _, beginning with a letter",
+            "must be 1 to 60 lowercase letters, digits or underscores, beginning with a letter",
         )
     })
 }
@@ -196,14 +196,14 @@ fn before(
                 mistake(
                     &template.key,
                     "depends_on",
-                    format!("names no template: {key}"),
+                    format!("refers to an unknown template: {key}"),
                 )
             })?;
             if !others.insert(*other) {
                 return Err(mistake(
                     &template.key,
                     "depends_on",
-                    format!("names {key} twice"),
+                    format!("lists {key} twice"),
                 ));
             }
         }
@@ -213,23 +213,24 @@ fn before(
         if let Some(key) = &template.compensate_with {
             let refuse = |problem: String| Err(mistake(&template.key, "compensate_with", problem));
             let Some(&other) = numbers.get(key) else {
-                return refuse(format!("names no template: {key}"));
+                return refuse(format!("refers to an unknown template: {key}"));
             };
             if !before[other].is_empty() {
                 return refuse(format!(
-                    "names {key}, which must depend on nothing and compensate for one other only"
+                    "refers to {key}, which must have no dependencies and compensate for only one \
+                     template"
                 ));
             }
             if templates[other].compensate_with.is_some() {
                 return refuse(format!(
-                    "names {key}, which compensates itself and cannot be compensated for"
+                    "refers to {key}, which is a compensation and cannot have one of its own"
                 ));
             }
             if templates
                 .iter()
                 .any(|waiting| waiting.depends_on.contains(key))
             {
-                return refuse(format!("names {key}, on which nothing can depend"));
+                return refuse(format!("refers to {key}, so no template may depend on it"));
             }
             before[other].push(number);
         }
@@ -528,8 +529,8 @@ mod tests {
         ]);
         assert_eq!(
             told(templates),
-            "templates.pay.compensate_with names undo, which compensates itself and cannot be \
-             compensated for"
+            "templates.pay.compensate_with refers to undo, which is a compensation and cannot \
+             have one of its own"
         );
     }
 
@@ -539,7 +540,7 @@ mod tests {
         for (more, expected) in [
             (
                 json!({"depends_on": ["c"]}),
-                "templates.b.depends_on names no template: c",
+                "templates.b.depends_on refers to an unknown template: c",
             ),
             (
                 json!({"depends_on": ["b"]}),
@@ -547,15 +548,15 @@ mod tests {
             ),
             (
                 json!({"condition": "variables.name"}),
-                "templates.b.condition must give true or false, not a text",
+                "templates.b.condition must evaluate to true or false, not a text",
             ),
             (
                 json!({"depends_on": ["a"], "condition": "tasks.a.status"}),
-                "templates.b.condition must give true or false, not a text",
+                "templates.b.condition must evaluate to true or false, not a text",
             ),
             (
                 json!({"for_each": "variables.n"}),
-                "templates.b.for_each must give a list, not a number",
+                "templates.b.for_each must evaluate to a list, not a number",
             ),
             (
                 json!({"condition": "tasks.a.result"}),
@@ -568,7 +569,7 @@ mod tests {
             ),
             (
                 json!({"payload_template": [{"x": "{{ item }}"}]}),
-                "templates.b.payload_template uses item, which only for_each gives",
+                "templates.b.payload_template uses item, which is available only with for_each",
             ),
             (
                 json!({"title_template": "{{ variables.name"}),

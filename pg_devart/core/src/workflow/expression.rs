@@ -30,18 +30,18 @@ pub enum ExpressionError {
     Syntax(String),
     #[error("reads an undefined value")]
     Missing,
-    #[error("must give {wanted}, not {found}")]
+    #[error("must evaluate to {wanted}, not {found}")]
     Gives {
         wanted: &'static str,
         found: &'static str,
     },
     #[error("might not evaluate to true or false: use a comparison, such as x == true")]
     Unsure,
-    #[error("gives more elements than max_items allows: {found} of {most}")]
+    #[error("produces {found} elements, but max_items is {most}")]
     TooMany { found: usize, most: usize },
-    #[error("gives a number that is undefined or too large")]
+    #[error("produces a number that is undefined or too large")]
     NoNumber,
-    #[error("takes too much work")]
+    #[error("is too expensive to evaluate")]
     TooMuchWork,
     #[error("fails: {0}")]
     Fails(String),
@@ -214,8 +214,14 @@ mod tests {
     #[test]
     fn only_true_and_false_are_conditions() {
         let told = |text| refusal(condition(text, &context()));
-        assert_eq!(told("variables.n"), "must give true or false, not a number");
-        assert_eq!(told("variables.m"), "must give true or false, not null");
+        assert_eq!(
+            told("variables.n"),
+            "must evaluate to true or false, not a number"
+        );
+        assert_eq!(
+            told("variables.m"),
+            "must evaluate to true or false, not null"
+        );
         for missing in ["tasks.plan.result", "tasks.review.result.m > 1"] {
             assert_eq!(told(missing), "reads an undefined value");
         }
@@ -245,7 +251,7 @@ mod tests {
             let told = refusal(check_condition(text, &sample));
             assert_eq!(
                 told,
-                format!("must give true or false, not {found}"),
+                format!("must evaluate to true or false, not {found}"),
                 "{text}"
             );
         }
@@ -279,7 +285,7 @@ mod tests {
             assert_eq!(check_condition(text, &sample), Ok(()), "{text}");
         }
         let told = refusal(check_list("tasks.review.status", &sample));
-        assert_eq!(told, "must give a list, not a text");
+        assert_eq!(told, "must evaluate to a list, not a text");
         for text in [
             "tasks.review.items",
             "variables.files",
@@ -300,7 +306,7 @@ mod tests {
             Ok(vec![json!(1), json!("b"), json!({"c": 0.5})])
         );
         let told = refusal(list("variables.n", &context));
-        assert_eq!(told, "must give a list, not a number");
+        assert_eq!(told, "must evaluate to a list, not a number");
     }
 
     #[test]
@@ -423,9 +429,6 @@ mod tests {
             );
         }
         let told = refusal(list("tasks.plan.result.singles", &context));
-        assert_eq!(
-            told,
-            "gives more elements than max_items allows: 80000 of 1000"
-        );
+        assert_eq!(told, "produces 80000 elements, but max_items is 1000");
     }
 }

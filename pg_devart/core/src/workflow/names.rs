@@ -38,9 +38,11 @@ impl Names<'_> {
             ("tasks", None) => Err("must name a task by its key: tasks.<key>".to_owned()),
             ("run", Some(name)) if OF_RUNS.contains(&name) => Ok(()),
             ("item" | "index", _) if self.has_item => Ok(()),
-            ("item" | "index", _) => Err(format!("uses {root}, which only for_each gives")),
+            ("item" | "index", _) => Err(format!(
+                "uses {root}, which is available only with for_each"
+            )),
             _ => Err(format!(
-                "reads {path}, which is none of variables.<name>, tasks.<key> and run.<{}>",
+                "reads {path}, but only variables.<name>, tasks.<key> and run.<{}> are available",
                 OF_RUNS.join("|")
             )),
         }

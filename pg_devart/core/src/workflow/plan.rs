@@ -109,7 +109,7 @@ impl<'r> Renderer<'r> {
             let bytes = task.title.len() + description + task.payload.len();
             left = left
                 .checked_sub(bytes)
-                .ok_or("for_each gives tasks of more than 16 MiB together")?;
+                .ok_or("for_each produces more than 16 MiB of tasks")?;
             tasks.push(task);
         }
         Ok(tasks)
@@ -141,7 +141,7 @@ impl<'r> Renderer<'r> {
             .as_ref()
             .is_some_and(|it| it.len() > DESCRIPTION_MOST_BYTES)
         {
-            return Err("description_template gives more than 64 KiB".to_owned());
+            return Err("description_template produces more than 64 KiB".to_owned());
         }
         let payload = template::render_json(&template.payload_template, &look_up)
             .map_err(|error| told("payload_template", error))?
@@ -159,7 +159,7 @@ impl<'r> Renderer<'r> {
 
     fn spend(&self, bytes: usize) -> Result<(), String> {
         let spent = self.work.spend(bytes);
-        spent.map_err(|_| "takes too much work to render".to_owned())
+        spent.map_err(|_| "is too expensive to render".to_owned())
     }
 }
 
@@ -255,12 +255,15 @@ mod tests {
             "title_template has an unknown variable: tasks.right.result.m"
         );
         template.for_each = Some("variables.n".to_owned());
-        assert_eq!(told(&template), "for_each must give a list, not a number");
+        assert_eq!(
+            told(&template),
+            "for_each must evaluate to a list, not a number"
+        );
         template.for_each = Some("variables.files".to_owned());
         template.max_items = Some(1);
         assert_eq!(
             told(&template),
-            "for_each gives more elements than max_items allows: 2 of 1"
+            "for_each produces 2 elements, but max_items is 1"
         );
     }
 
@@ -282,7 +285,7 @@ mod tests {
             "variables.none",
         ] {
             template.for_each = Some(text.to_owned());
-            let reason = "for_each must give a list, not null".to_owned();
+            let reason = "for_each must evaluate to a list, not null".to_owned();
             assert_eq!(plan(&template, &context), Plan::Failed(reason));
             template.for_each = Some(format!("{text} | default([])"));
             assert_eq!(plan(&template, &context), Plan::Tasks(vec![]));

@@ -60,7 +60,7 @@ pub fn with_defaults(schema: &Value, mut variables: Value, work: &Work) -> Resul
 pub enum Unfilled {
     #[error("must not be more than {MAX_DEPTH} levels deep with the defaults filled in")]
     TooDeep,
-    #[error("must not take so long to fill the defaults in")]
+    #[error("has defaults that are too expensive to apply")]
     TooLong,
 }
 

@@ -68,7 +68,7 @@ impl Console {
                 docs_url: docs.map(String::from),
                 idle_minutes: args.console_idle_minutes,
             },
-            policy: HeaderValue::from_str(&policy).context("an address is no text")?,
+            policy: HeaderValue::from_str(&policy).context("a URL is not valid text")?,
             base_path: base_path.to_owned(),
         })
     }

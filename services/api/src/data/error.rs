@@ -39,10 +39,10 @@ fn from_database(error: &dyn DatabaseError) -> ApiError {
     let answer = translate(&code, error.message(), &Subject::of(error));
     match answer.status() {
         StatusCode::INTERNAL_SERVER_ERROR => {
-            tracing::error!(sqlstate = %code, %error, "the database answered {code}: {error}");
+            tracing::error!(sqlstate = %code, %error, "the database returned {code}: {error}");
         }
         StatusCode::SERVICE_UNAVAILABLE => {
-            tracing::warn!(sqlstate = %code, %error, "the database is away ({code}): {error}");
+            tracing::warn!(sqlstate = %code, %error, "the database is unavailable ({code}): {error}");
         }
         _ => tracing::debug!(sqlstate = %code, %error, "the database refused with {code}: {error}"),
     }
@@ -91,7 +91,7 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
         },
         "23503" => {
             let field = column.or(subject.argument.as_deref());
-            invalid(field, "names a row that does not exist")
+            invalid(field, "refers to a row that does not exist")
         }
         "23514" | "23502" => invalid(column, "has an invalid value"),
         "22023" => match (own, subject.argument.as_deref()) {

@@ -21,7 +21,7 @@ const REFUSALS: &[(&str, u16, &str)] = &[
     (
         "session_expired",
         400,
-        "The session was not used for too long",
+        "The session has expired due to inactivity",
     ),
     (
         "session_not_found",
@@ -34,7 +34,7 @@ const REFUSALS: &[(&str, u16, &str)] = &[
         401,
         "Send Authorization: Bearer <token>",
     ),
-    ("bad_jwt", 403, "The access token is wrong or has expired"),
+    ("bad_jwt", 403, "The access token is invalid or has expired"),
     (
         "bad_code_verifier",
         400,
@@ -118,7 +118,7 @@ impl ApiError {
     pub fn sign_in(code: &str) -> Self {
         let refusal = REFUSALS.iter().find(|(known, ..)| *known == code);
         let Some((code, status, text)) = refusal else {
-            tracing::error!("there is no refusal {code}");
+            tracing::error!("unknown sign-in error code {code}");
             return Self::internal();
         };
         let status = StatusCode::from_u16(*status).unwrap_or(StatusCode::BAD_REQUEST);

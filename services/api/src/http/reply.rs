@@ -124,7 +124,7 @@ impl IntoResponse for Reply {
 }
 
 fn not_json(error: serde_json::Error) -> ApiError {
-    tracing::error!(%error, "an answer could not be serialized: {error}");
+    tracing::error!(%error, "could not serialize a response: {error}");
     ApiError::internal()
 }
 

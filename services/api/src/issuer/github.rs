@@ -33,7 +33,7 @@ pub struct Github {
 pub enum GithubError {
     #[error("GitHub {0}")]
     Unreachable(#[from] HttpError),
-    #[error("GitHub answered {0}")]
+    #[error("GitHub returned {0}")]
     Refused(String),
 }
 
@@ -136,5 +136,5 @@ fn read<T: DeserializeOwned>(answer: HttpAnswer) -> Result<T, GithubError> {
         return Err(GithubError::Refused(answer.status.to_string()));
     }
     let read = serde_json::from_slice(&answer.body);
-    read.map_err(|_| GithubError::Refused("what makes no sense".to_owned()))
+    read.map_err(|_| GithubError::Refused("an invalid response".to_owned()))
 }

@@ -372,11 +372,13 @@ impl Validate for Use {
 impl Validate for Decision {
     fn validate(&self) -> ApiResult<()> {
         if (self.decision == Vote::Substitute) != self.service_id.is_some() {
-            let detail = "service_id must be given with decision substitute and with no other";
+            let detail =
+                "service_id is required for the decision substitute, and not allowed otherwise";
             return Err(ApiError::invalid("service_id", detail));
         }
         if (self.decision == Vote::Delegate) != self.delegate_to.is_some() {
-            let detail = "delegate_to must be given with decision delegate and with no other";
+            let detail =
+                "delegate_to is required for the decision delegate, and not allowed otherwise";
             return Err(ApiError::invalid("delegate_to", detail));
         }
         Ok(())

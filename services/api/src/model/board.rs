@@ -197,7 +197,7 @@ impl Validate for BulkChange {
             1..=MOST_TASKS => Ok(()),
             _ => Err(ApiError::invalid(
                 "task_ids",
-                "task_ids must be 1 to 200 ids",
+                "task_ids must contain 1 to 200 ids",
             )),
         }
     }

@@ -182,11 +182,11 @@ impl Validate for StatusChange {
         match (self.status, &self.result, &self.error) {
             (Outcome::Done, _, Some(_)) => Err(ApiError::invalid(
                 "error",
-                "error must be left out with status DONE",
+                "error must be omitted when status is DONE",
             )),
             (Outcome::Failed, Some(_), _) => Err(ApiError::invalid(
                 "result",
-                "result must be left out with status FAILED",
+                "result must be omitted when status is FAILED",
             )),
             _ => Ok(()),
         }
@@ -197,7 +197,7 @@ impl Validate for FailureReport {
     fn validate(&self) -> ApiResult<()> {
         let longest = LONGEST_DELAY_SECONDS.unsigned_abs();
         if u64::from(self.retry_after_seconds.unwrap_or(0)) > longest {
-            let detail = "retry_after_seconds must be 0 to 31536000, which is a year";
+            let detail = "retry_after_seconds must be 0 to 31536000 (one year)";
             return Err(ApiError::invalid("retry_after_seconds", detail));
         }
         Ok(())

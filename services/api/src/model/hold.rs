@@ -267,7 +267,7 @@ impl Validate for CorrectionRequest {}
 
 fn check_ttl(ttl_seconds: Option<u32>) -> ApiResult<()> {
     if ttl_seconds.is_some_and(|ttl| !(1..=MAX_TTL_SECONDS).contains(&ttl)) {
-        let range = "ttl_seconds must be 1 to 2592000, which is 30 days";
+        let range = "ttl_seconds must be 1 to 2592000 (30 days)";
         return Err(ApiError::invalid("ttl_seconds", range));
     }
     Ok(())

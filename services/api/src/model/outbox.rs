@@ -63,7 +63,7 @@ pub struct HandledRows {
 impl Validate for BuriedRows {
     fn validate(&self) -> ApiResult<()> {
         if self.ids.is_some() == self.topic.is_some() {
-            let detail = "ids or topic must be given, and only one of them";
+            let detail = "Specify exactly one of ids and topic.";
             return Err(ApiError::invalid("ids", detail));
         }
         Ok(())

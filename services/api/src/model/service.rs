@@ -273,7 +273,7 @@ impl Validate for BudgetIncrease {
         if self.amount_usd.is_some() != self.budget_usd.is_some() {
             return Ok(());
         }
-        let detail = "amount_usd or budget_usd must be given, and only one of them";
+        let detail = "Specify exactly one of amount_usd and budget_usd.";
         Err(ApiError::invalid("amount_usd", detail))
     }
 }
@@ -281,7 +281,7 @@ impl Validate for BudgetIncrease {
 impl Validate for Deferral {
     fn validate(&self) -> ApiResult<()> {
         if self.until.is_some() == self.seconds.is_some() {
-            let detail = "until or seconds must be given, and only one of them";
+            let detail = "Specify exactly one of until and seconds.";
             return Err(ApiError::invalid("until", detail));
         }
         let longest = LONGEST_DELAY_SECONDS as f64;
@@ -289,7 +289,7 @@ impl Validate for Deferral {
             .seconds
             .is_some_and(|seconds| !(0.0..=longest).contains(&seconds))
         {
-            let detail = "seconds must be 0 to 31536000, which is a year";
+            let detail = "seconds must be 0 to 31536000 (one year)";
             return Err(ApiError::invalid("seconds", detail));
         }
         Ok(())

@@ -286,7 +286,7 @@ impl Validate for NewWait {
             return Err(ApiError::invalid("event", detail));
         }
         if self.event.is_none() && (self.key.is_some() || self.otherwise.is_some()) {
-            let detail = "event must be given with key and otherwise";
+            let detail = "key and otherwise are allowed only with event";
             return Err(ApiError::invalid("event", detail));
         }
         let ends = [

@@ -191,8 +191,9 @@ impl Encoding {
         match self {
             Self::Json => parse(raw),
             Self::Form => {
-                let form: DeliveryForm = serde_urlencoded::from_bytes(raw)
-                    .map_err(|error| ApiError::malformed(format!("the form is wrong: {error}")))?;
+                let form: DeliveryForm = serde_urlencoded::from_bytes(raw).map_err(|error| {
+                    ApiError::malformed(format!("the form is invalid: {error}"))
+                })?;
                 parse(form.payload.as_bytes())
             }
         }

@@ -44,7 +44,7 @@ impl OutboxHandler for Redeliveries {
         let id = match delivery_id {
             Some(id) => id,
             None => deliveries::find(app, &name).await?.ok_or_else(|| {
-                HandlerError::Permanent(format!("GitHub keeps no delivery {name} any more"))
+                HandlerError::Permanent(format!("GitHub no longer has the delivery {name}"))
             })?,
         };
         // Whoever had this message before us may have been killed, or not have heard the answer.

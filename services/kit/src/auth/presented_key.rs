@@ -32,7 +32,7 @@ impl PresentedKey {
         let parsed = api_key::parse(text).map_err(|error| AuthError::refused(error.to_string()))?;
         if parsed.holder != holder {
             return Err(AuthError::refused(
-                "keys of agents (dva_) go into X-Agent-Key, those of service accounts (dvs_) into \
+                "send an agent key (dva_) in X-Agent-Key and a service account key (dvs_) in \
                  X-Service-Key",
             ));
         }

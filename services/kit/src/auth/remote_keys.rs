@@ -109,8 +109,8 @@ impl Shared {
     async fn ask(&self) -> anyhow::Result<KeySet> {
         let answer = self.client.get().await?;
         let status = answer.status;
-        ensure!(status.is_success(), "answered {status}");
-        KeySet::parse(&answer.body).context("answered something else")
+        ensure!(status.is_success(), "returned {status}");
+        KeySet::parse(&answer.body).context("returned an invalid response")
     }
 
     /// What is known is consistent between any two statements.
@@ -158,7 +158,7 @@ impl Known {
     fn learn(&mut self, keys: anyhow::Result<KeySet>, asked_at: Instant, now: Instant) {
         match &keys {
             Err(error) if !self.has_failed => {
-                tracing::warn!("the keys of tokens cannot be fetched: their server {error:#}");
+                tracing::warn!("cannot fetch the token verification keys: the server {error:#}");
             }
             Ok(_) if self.has_failed => tracing::info!("the keys of tokens can be fetched again"),
             _ => {}

@@ -119,7 +119,7 @@ impl Verifier {
     /// The keys that a token may be signed with which names this one.
     async fn keys(&self, id: Option<&str>, algorithm: Algorithm) -> AuthResult<Vec<DecodingKey>> {
         let Some(id) = id else {
-            return Err(AuthError::refused("the token does not name its key"));
+            return Err(AuthError::refused("the token has no key ID"));
         };
         let own = self.own.find(id, algorithm);
         match &self.published {
@@ -135,7 +135,8 @@ fn agent(id: Uuid, claims: &Map<String, Value>) -> AuthResult<Identity> {
         return Ok(Identity::Agent { id });
     }
     let task_id = text(claims, "task_id").and_then(|id| Uuid::parse_str(id).ok());
-    let task_id = task_id.ok_or_else(|| AuthError::refused("the token names no task"))?;
+    let task_id =
+        task_id.ok_or_else(|| AuthError::refused("the token does not identify a task"))?;
     Ok(Identity::AgentOnTask { id, task_id })
 }
 

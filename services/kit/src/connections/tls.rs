@@ -128,11 +128,14 @@ impl Contents {
     fn configuration(&self) -> anyhow::Result<Arc<ServerConfig>> {
         let chain =
             CertificateDer::pem_slice_iter(&self.certificate).collect::<Result<Vec<_>, _>>();
-        let chain = chain.context("the file of the certificate is not in PEM format")?;
-        ensure!(!chain.is_empty(), "there is no certificate in its file");
+        let chain = chain.context("the certificate file is not in PEM format")?;
+        ensure!(
+            !chain.is_empty(),
+            "the certificate file contains no certificate"
+        );
         // What is wrong with it could repeat a part of it.
         let Ok(key) = PrivateKeyDer::from_pem_slice(&self.key) else {
-            bail!("there is no private key in PEM format in its file");
+            bail!("the key file contains no private key in PEM format");
         };
         let mut configuration =
             ServerConfig::builder_with_provider(ring::default_provider().into())

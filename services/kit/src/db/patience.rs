@@ -86,7 +86,7 @@ impl Patience {
 
 /// What waiting in vain is called.
 pub(super) fn silence() -> sqlx::Error {
-    let text = "the database did not answer in time";
+    let text = "the database did not respond in time";
     sqlx::Error::Io(std::io::Error::new(std::io::ErrorKind::TimedOut, text))
 }
 

@@ -10,16 +10,16 @@ pub enum HttpError {
     #[error("cannot be reached: {0}")]
     Unreachable(String),
     /// It may have the request.
-    #[error("hung up: {0}")]
+    #[error("closed the connection: {0}")]
     HungUp(String),
     /// It may have the request, and do what was asked.
-    #[error("did not answer within {0:?}")]
+    #[error("did not respond within {0:?}")]
     TimedOut(Duration),
     /// It has the request, but not all of its answer came.
     #[error("interrupted its response: {0}")]
     BrokenOff(String),
     /// It has the request, and answered more bytes than are taken.
-    #[error("answered more than {0} bytes")]
+    #[error("returned more than {0} bytes")]
     TooLarge(usize),
 }
 

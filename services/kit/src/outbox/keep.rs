@@ -48,7 +48,7 @@ async fn extend<H: OutboxHandler>(worker: &Worker<H>) -> Result<bool, sqlx::Erro
         Err(_) => {
             tracing::warn!(
                 topic = H::TOPIC,
-                "cannot extend {} leases: no answer",
+                "cannot extend {} leases: no response",
                 ending.len()
             );
             Ok(false)

@@ -109,7 +109,7 @@ async fn finish<H: OutboxHandler>(
     if tokio::time::timeout(grace, all).await.is_err() {
         tracing::warn!(
             topic = H::TOPIC,
-            "{} messages were still being handled after {grace:?}: returned",
+            "requeued {} messages that were still in flight after {grace:?}",
             deliveries.len()
         );
         worker.abandon.cancel();
@@ -122,8 +122,8 @@ async fn finish<H: OutboxHandler>(
         Err(_) => {
             tracing::warn!(
                 topic = H::TOPIC,
-                "the last outcomes did not reach the database; \
-                 they come back when their leases expire"
+                "could not record the last outcomes; the messages will be redelivered when their \
+                 leases expire"
             );
             Ok(())
         }

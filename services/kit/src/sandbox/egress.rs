@@ -103,8 +103,8 @@ impl Egress {
             _ if !open.is_empty() => Ok(open),
             None => Err(RunnerError::Later(format!("{name} has no address"))),
             Some(address) => Err(RunnerError::Refused(format!(
-                "{name} leads to {address}, which is not on the internet: whoever owns a name can \
-                 have it lead anywhere, so list that address, too, if it is meant"
+                "{name} resolves to {address}, which is not a public address; to allow it, add \
+                 that address to egress too"
             ))),
         }
     }

@@ -82,7 +82,7 @@ impl Errands {
             }
             let told = match timeout(PATIENCE, AssertUnwindSafe(errand).catch_unwind()).await {
                 Ok(Ok(told)) => told,
-                Ok(Err(_panic)) => later("the runner failed; its log says how"),
+                Ok(Err(_panic)) => later("the runner failed; see its log for details"),
                 Err(_) => later("it took too long"),
             };
             Done { id, told }

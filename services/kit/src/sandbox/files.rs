@@ -85,7 +85,7 @@ async fn send(
 ) -> Result<(), Problem> {
     let mut is_read = true;
     while let Some(piece) = archive.next().await {
-        let piece = piece.map_err(|_| Problem::malformed("the archive broke off"))?;
+        let piece = piece.map_err(|_| Problem::malformed("the archive is truncated"))?;
         is_read = is_read && stdin.write_all(&piece).await.is_ok();
     }
     let _ = stdin.shutdown().await;

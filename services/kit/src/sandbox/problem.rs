@@ -28,7 +28,11 @@ impl Problem {
     /// 401: it is not the API that asks.
     pub fn stranger() -> Self {
         let status = StatusCode::UNAUTHORIZED;
-        Self::new(status, "unauthenticated", "only the API may ask here")
+        Self::new(
+            status,
+            "unauthenticated",
+            "only the API may call this endpoint",
+        )
     }
 
     /// 400: what is sent cannot be read.

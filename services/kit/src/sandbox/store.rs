@@ -120,7 +120,7 @@ impl Store {
         match self.report_some(std::slice::from_ref(observed)).await {
             Err(error) if is_refusal(&error) => {
                 let id = observed.id;
-                tracing::error!(sandbox.id = %id, %error, "nothing can be said about {id}: {error}");
+                tracing::error!(sandbox.id = %id, %error, "cannot record the status of sandbox {id}: {error}");
                 Ok(Vec::new())
             }
             answer => answer,
@@ -158,7 +158,7 @@ impl Wishes {
         match (serde_json::from_value(row), id) {
             (Ok(desired), _) => self.desired.push(desired),
             (Err(error), Some(id)) => {
-                let reason = format!("the runner cannot read what is wanted: {error}");
+                let reason = format!("the runner cannot parse the sandbox specification: {error}");
                 let refused = Observed::new(id, Phase::Failed).because(&reason);
                 self.unreadable.push(refused);
             }

@@ -42,16 +42,19 @@ impl Weights {
     pub fn take(&mut self, name: &str, size: usize) -> Result<Vec<f32>> {
         let tensor = self.0.remove(name);
         let tensor = tensor.with_context(|| format!("there is no {name}"))?;
-        ensure!(tensor.len() == size, "{name} has another size");
+        ensure!(tensor.len() == size, "{name} has an unexpected size");
         Ok(tensor)
     }
 }
 
 fn numbers(tensor: &Tensor, data: &[u8]) -> Result<Vec<f32>> {
     let [from, to] = tensor.data_offsets;
-    let bytes = data.get(from..to).context("the file is cut off")?;
+    let bytes = data.get(from..to).context("the file is truncated")?;
     let (numbers, rest) = bytes.as_chunks();
     let expected: usize = tensor.shape.iter().product();
-    ensure!(rest.is_empty() && numbers.len() == expected, "a wrong size");
+    ensure!(
+        rest.is_empty() && numbers.len() == expected,
+        "invalid tensor size"
+    );
     Ok(numbers.iter().map(|it| f32::from_le_bytes(*it)).collect())
 }

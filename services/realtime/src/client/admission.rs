@@ -89,7 +89,7 @@ pub async fn admit(
     admitted.await.unwrap_or_else(|_| {
         let stream = shared.stream.borrow().clone();
         tracing::debug!(?stream, "a client could not join in time");
-        Err("changes do not come just now; try again".to_owned())
+        Err("the change stream is temporarily unavailable; try again".to_owned())
     })
 }
 
@@ -135,12 +135,15 @@ async fn until_live(shared: &Shared) -> u64 {
 async fn filter(shared: &Shared, binding: &Binding, role: &'static str) -> anyhow::Result<Filter> {
     let (schema, table) = (&binding.schema, &binding.table);
     if schema == "*" || table == "*" {
-        anyhow::ensure!(binding.filter.is_none(), "a filter is for one table");
+        anyhow::ensure!(
+            binding.filter.is_none(),
+            "a filter requires a specific schema and table"
+        );
         return Ok(Filter::default());
     }
     let followed = shared.catalog.ask(&shared.pool, schema, table, role).await;
     let followed = followed
-        .inspect_err(|error| tracing::warn!(%error, "the catalog cannot be asked: {error}"))
+        .inspect_err(|error| tracing::warn!(%error, "cannot query the catalog: {error}"))
         .map_err(|_| Away)?;
     let Some(followed) = followed else {
         anyhow::bail!("{schema}.{table} is not published, or you may not read it");

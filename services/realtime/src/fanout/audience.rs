@@ -72,8 +72,10 @@ impl<'a> Audience<'a> {
             return audience;
         }
         if let Err(error) = audience.divide(fanout, &channels).await {
-            tracing::warn!(%error, "the catalog cannot be asked: {error}");
-            fanout.registry.interrupt(&channels, "the database is away");
+            tracing::warn!(%error, "cannot query the catalog: {error}");
+            fanout
+                .registry
+                .interrupt(&channels, "the database is unavailable");
             audience.listeners.clear();
             return audience;
         }
@@ -141,7 +143,7 @@ impl<'a> Audience<'a> {
             }
         }
         let unasked = self.who_asks(&answered.unasked);
-        let reason = "there are too many filters just now";
+        let reason = "there are too many filters; try again later";
         fanout.registry.interrupt(unasked, reason);
     }
 
@@ -165,7 +167,7 @@ impl<'a> Audience<'a> {
             let ids: HashSet<u32> = changes.iter().map(|told| told.transaction.id).collect();
             let ids: Vec<u32> = ids.into_iter().collect();
             if let Err(error) = until_seen(&fanout.pool, &ids).await {
-                tracing::warn!(%error, "whether changes can be seen cannot be told: {error}");
+                tracing::warn!(%error, "cannot check the visibility of changes: {error}");
             }
         }
         let questions = self.groups.iter().enumerate().map(|(place, group)| {

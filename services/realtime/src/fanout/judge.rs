@@ -79,10 +79,10 @@ impl Judge<'_> {
                     open.extend([range.start..middle, middle..range.end]);
                 }
                 Answer::BadRow(error) => {
-                    tracing::warn!(%error, "nobody is shown a row of {name}: its policies {error}");
+                    tracing::warn!(%error, "withholding a row of {name}: a policy failed: {error}");
                 }
                 Answer::Never(error) => {
-                    tracing::warn!(%error, "nobody is shown rows of {name}: its policies {error}");
+                    tracing::warn!(%error, "withholding rows of {name}: a policy failed: {error}");
                     break;
                 }
             }
@@ -133,7 +133,7 @@ fn verdict(error: sqlx::Error) -> Result<Answer, Unjudged> {
         // A function that may not be called, or a condition that needs more than the row.
         Some("42") => Ok(Answer::Never(error)),
         _ => {
-            tracing::warn!(%error, "who may see a row cannot be told: {error}");
+            tracing::warn!(%error, "cannot check access to a row: {error}");
             Err(Unjudged)
         }
     }

@@ -62,7 +62,8 @@ impl Fanout {
             Event::Truncated(table) => {
                 let relation = &table.relation;
                 let followers = self.registry.followers(&relation.schema, &relation.name);
-                self.registry.interrupt(&followers, "the table was emptied");
+                self.registry
+                    .interrupt(&followers, "the table was truncated");
                 followers.len()
             }
             Event::Interrupted => {
@@ -113,7 +114,7 @@ impl Fanout {
         let mut theirs = self.registry.all();
         theirs.retain(|channel| Arc::ptr_eq(&channel.queue, &slow.queue));
         self.registry
-            .interrupt(&theirs, "more changes waited than this client could take");
+            .interrupt(&theirs, "the client fell too far behind the change stream");
         metrics::counter!("devart_realtime_slow_clients_total").increment(1);
     }
 }

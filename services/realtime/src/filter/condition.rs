@@ -57,17 +57,18 @@ impl Condition {
     pub fn read_all(filter: &str) -> anyhow::Result<Vec<Self>> {
         ensure!(
             filter.len() <= MOST_BYTES,
-            "a filter has at most {MOST_BYTES} bytes"
+            "a filter may have at most {MOST_BYTES} bytes"
         );
         let mut conditions = Vec::new();
         let mut rest = Some(filter);
         while let Some(text) = rest {
             ensure!(
                 conditions.len() < MOST_CONDITIONS,
-                "a filter has at most {MOST_CONDITIONS} conditions"
+                "a filter may have at most {MOST_CONDITIONS} conditions"
             );
-            let (condition, others) = Self::read(text)
-                .with_context(|| format!("the filter {filter:?} is no column=operator.value"))?;
+            let (condition, others) = Self::read(text).with_context(|| {
+                format!("the filter {filter:?} must have the form column=operator.value")
+            })?;
             conditions.push(condition);
             rest = others;
         }
@@ -91,7 +92,7 @@ impl Condition {
             "" => None,
             rest => Some(
                 rest.strip_prefix(',')
-                    .context("something behind the value")?,
+                    .context("unexpected text after the value")?,
             ),
         };
         let condition = Self {
@@ -120,7 +121,7 @@ fn beginning(text: &str) -> Option<(&str, bool, Operator, &str)> {
 fn list(text: &str) -> anyhow::Result<(Vec<String>, &str)> {
     let mut rest = text
         .strip_prefix('(')
-        .context("in takes values in brackets")?;
+        .context("the in operator requires values in parentheses")?;
     let mut values = Vec::new();
     if let Some(rest) = rest.strip_prefix(')') {
         return Ok((values, rest));
@@ -131,7 +132,7 @@ fn list(text: &str) -> anyhow::Result<(Vec<String>, &str)> {
         match (behind.strip_prefix(')'), behind.strip_prefix(',')) {
             (Some(behind), _) => return Ok((values, behind)),
             (_, Some(behind)) => rest = behind,
-            _ => bail!("the brackets behind in are not closed"),
+            _ => bail!("the in operator is missing a closing parenthesis"),
         }
     }
 }

@@ -115,7 +115,7 @@ async fn canonical(pool: &PgPool, values: &[String], sql_type: &str) -> sqlx::Re
 
 /// The database could not be asked: what is wanted may be right.
 #[derive(Debug, thiserror::Error)]
-#[error("the database cannot be asked just now; join again")]
+#[error("the database is temporarily unavailable; join again")]
 pub struct Away;
 
 /// What a client is told whose value Postgres does not take.
@@ -125,7 +125,7 @@ fn unfit(error: sqlx::Error, condition: &Condition) -> anyhow::Error {
     let is_refusal = |code: &str| code.starts_with("22") || code.starts_with("42");
     match code.as_deref().is_some_and(is_refusal) {
         true => anyhow!(
-            "what is asked of column {:?} does not fit its type",
+            "the condition on column {:?} is not valid for its type",
             condition.column
         ),
         false => Away.into(),
@@ -161,7 +161,7 @@ fn asked(condition: &Condition, sql_type: &str) -> anyhow::Result<Asked> {
             let value = condition.values[0].to_lowercase();
             ensure!(
                 ["true", "false", "unknown"].contains(&value.as_str()),
-                "is takes null, true, false or unknown"
+                "the is operator requires null, true, false or unknown"
             );
             Some(format!("typed.value is {value}"))
         }

@@ -93,11 +93,12 @@ impl Join {
     /// # Errors
     /// When it asks for what there is not. The sentence is made for the client.
     pub fn read(payload: &Value) -> anyhow::Result<Self> {
-        let payload = Payload::deserialize(payload).context("the payload of phx_join is wrong")?;
+        let payload =
+            Payload::deserialize(payload).context("the payload of phx_join is invalid")?;
         let entries = payload.config.unwrap_or_default().postgres_changes;
         let entries = entries.unwrap_or_default();
         if entries.len() > MOST_BINDINGS {
-            bail!("a channel follows at most {MOST_BINDINGS} kinds of changes");
+            bail!("a channel may have at most {MOST_BINDINGS} postgres_changes entries");
         }
         let bindings = entries.into_iter().map(Binding::read);
         Ok(Self {
@@ -115,7 +116,7 @@ impl Join {
 
 impl Binding {
     fn read(entry: Value) -> anyhow::Result<Self> {
-        let read = Entry::deserialize(&entry).context("an entry of postgres_changes is wrong")?;
+        let read = Entry::deserialize(&entry).context("an entry of postgres_changes is invalid")?;
         let mut hasher = DefaultHasher::new();
         entry.to_string().hash(&mut hasher);
         let given = |text: Option<String>| text.filter(|it| !it.is_empty());

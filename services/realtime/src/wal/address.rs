@@ -38,10 +38,10 @@ impl Address {
     /// # Errors
     /// When it is none.
     pub fn parse(url: &str) -> anyhow::Result<Self> {
-        let url = Url::parse(&libpq_url::rewrite(url)?).context("it is no URL")?;
+        let url = Url::parse(&libpq_url::rewrite(url)?).context("it is not a URL")?;
         let mut parts: BTreeMap<String, String> = url.query_pairs().into_owned().collect();
         let mut take = |names: &[&str]| names.iter().find_map(|name| parts.remove(*name));
-        let user = take(&["user"]).context("it names no user")?;
+        let user = take(&["user"]).context("it has no user name")?;
         let identity = take(&["sslcert", "ssl-cert"]).zip(take(&["sslkey", "ssl-key"]));
         let authorities = take(&["sslrootcert", "ssl-root-cert", "ssl-ca"]);
         Ok(Self {

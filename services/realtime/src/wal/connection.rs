@@ -60,7 +60,7 @@ impl Connection {
     /// [`Refusal`] when Postgres refuses, and what the network says.
     pub async fn open(address: &Address) -> anyhow::Result<Self> {
         let opened = tokio::time::timeout(CONNECT_TIMEOUT, Self::open_slowly(address));
-        opened.await.context("the database does not answer")?
+        opened.await.context("the database is not responding")?
     }
 
     async fn open_slowly(address: &Address) -> anyhow::Result<Self> {
@@ -100,11 +100,11 @@ impl Connection {
                     let mechanisms: Vec<&str> = body.mechanisms().collect()?;
                     ensure!(
                         mechanisms.contains(&SCRAM_SHA_256),
-                        "the database asks for a way to log in that is not known here"
+                        "the database requested an unsupported authentication method"
                     );
                     self.prove(password).await?;
                 }
-                _ => bail!("the database asks for a way to log in that is not known here"),
+                _ => bail!("the database requested an unsupported authentication method"),
             }
             self.flush().await?;
         }
@@ -116,13 +116,13 @@ impl Connection {
         frontend::sasl_initial_response(SCRAM_SHA_256, proof.message(), &mut self.outgoing)?;
         self.flush().await?;
         let Message::AuthenticationSaslContinue(body) = self.message().await? else {
-            bail!("the database broke off the login");
+            bail!("the database aborted authentication");
         };
         proof.update(body.data())?;
         frontend::sasl_response(proof.message(), &mut self.outgoing)?;
         self.flush().await?;
         let Message::AuthenticationSaslFinal(body) = self.message().await? else {
-            bail!("the database broke off the login");
+            bail!("the database aborted authentication");
         };
         Ok(proof.finish(body.data())?)
     }
@@ -237,7 +237,7 @@ async fn connect(address: &Address) -> anyhow::Result<Box<dyn Stream>> {
     if stream.read_u8().await? != b'S' {
         ensure!(
             address.tls.mode == Mode::Prefer,
-            "the database speaks no TLS, which sslmode asks for"
+            "the database does not support TLS, which sslmode requires"
         );
         return Ok(Box::new(stream));
     }

@@ -72,7 +72,7 @@ impl Reader {
             let began_at = Instant::now();
             let Err(error) = self.read().await;
             let trouble = trouble(&error);
-            tracing::warn!("changes do not come: {trouble}");
+            tracing::warn!("the change stream is unavailable: {trouble}");
             metrics::counter!("devart_realtime_connections_lost_total").increment(1);
             self.stream.send_replace(Stream::Away(trouble));
             self.backlog.interrupt();
@@ -83,14 +83,15 @@ impl Reader {
     async fn read(&self) -> anyhow::Result<Infallible> {
         let mut connection = Connection::open(&self.address).await?;
         let slot = format!("devart_realtime_{}", Uuid::new_v4().simple());
-        let waiting = "transactions that had begun before must end first";
-        self.stream
-            .send_replace(Stream::Away(format!("the WAL is not read yet: {waiting}")));
+        let waiting = "waiting for earlier transactions to end";
+        self.stream.send_replace(Stream::Away(format!(
+            "WAL streaming has not started: {waiting}"
+        )));
         let create = format!(
             "CREATE_REPLICATION_SLOT {slot} TEMPORARY LOGICAL pgoutput (SNAPSHOT 'nothing')"
         );
         let created = timeout(SLOT_TIMEOUT, connection.run(&create)).await;
-        created.context("old transactions do not end")??;
+        created.context("timed out waiting for earlier transactions")??;
         connection
             .begin_copy(&format!(
                 "START_REPLICATION SLOT {slot} LOGICAL 0/0 (proto_version '1', \
@@ -112,7 +113,7 @@ impl Reader {
             let Ok(piece) = timeout(ASK_AFTER_SILENCE, connection.receive()).await else {
                 connection.send(&session.status(true)).await?;
                 let answer = timeout(ANSWER_TIMEOUT, connection.receive()).await;
-                session.take(answer.context("the database fell silent")??)?;
+                session.take(answer.context("the database stopped responding")??)?;
                 continue;
             };
             session.take(piece?)?;
@@ -143,7 +144,7 @@ impl Session<'_> {
     fn take(&mut self, mut piece: Bytes) -> anyhow::Result<()> {
         match piece.try_get_u8()? {
             b'w' => {
-                ensure!(piece.len() > 24, "a message of the WAL is cut off");
+                ensure!(piece.len() > 24, "a WAL message is truncated");
                 piece.advance(24);
                 self.take_message(piece)
             }
@@ -175,9 +176,11 @@ impl Session<'_> {
             Message::Change { relation, change } => {
                 let table = self.tables.get(&relation);
                 let told = Told {
-                    table: Arc::clone(table.context("a change of an unknown table")?),
+                    table: Arc::clone(table.context("received a change for an unknown table")?),
                     change,
-                    transaction: self.transaction.context("a change of no transaction")?,
+                    transaction: self
+                        .transaction
+                        .context("received a change outside a transaction")?,
                 };
                 self.portion.push(told);
                 self.portion_bytes += length;

@@ -79,7 +79,7 @@ fn authorities(file: Option<&Path>) -> anyhow::Result<RootCertStore> {
         None => rustls_native_certs::load_native_certs().certs,
     };
     let (taken, _) = roots.add_parsable_certificates(trusted);
-    ensure!(taken > 0, "there is no authority to trust");
+    ensure!(taken > 0, "no trusted CA certificates were found");
     Ok(roots)
 }
 

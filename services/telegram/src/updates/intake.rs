@@ -53,7 +53,7 @@ impl Intake {
             refusals += u32::from(is_about_the_wish(&error));
             let (id, command) = (wish.update_id, wish.command);
             if refusals == MOST_ATTEMPTS {
-                tracing::error!(%error, "gave up /{command} of update {id}: {error}");
+                tracing::error!(%error, "dropped /{command} of update {id}: {error}");
                 let _ = self.fulfil(&wish.given_up()).await;
                 return;
             }

@@ -93,10 +93,7 @@ impl Poller {
     async fn ask(&mut self) -> anyhow::Result<bool> {
         let turn = (self.wait + TURN_MARGIN).as_secs();
         let is_ours = self.people.take_turn(self.bot.id(), self.holder, turn);
-        if !is_ours
-            .await
-            .context("asking the database whose turn it is")?
-        {
+        if !is_ours.await.context("acquiring the polling lease")? {
             self.offset = 0;
             return Ok(false);
         }

@@ -59,7 +59,7 @@ impl Webhook {
                 Answer::Limited { error, .. } | Answer::Failed { error } => error,
                 Answer::Refused { reason, .. } | Answer::Moved { reason, .. } => reason,
             };
-            tracing::warn!("Telegram does not call TELEGRAM_WEBHOOK_URL yet: {why}");
+            tracing::warn!("cannot register TELEGRAM_WEBHOOK_URL yet: {why}");
             sleep(pauses.after(Duration::ZERO)).await;
         }
     }

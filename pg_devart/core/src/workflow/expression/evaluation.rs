@@ -141,7 +141,7 @@ impl<'c> Evaluation<'c> {
         let [start, stop, step] = bounds;
         if step.is_some() {
             return Err(ExpressionError::Fails(
-                "a part of a list has no step".to_owned(),
+                "slices with a step are not supported".to_owned(),
             ));
         }
         let length = of.length(self.work)?.unwrap_or(0);
@@ -271,7 +271,7 @@ impl<'c> Evaluation<'c> {
                     arguments.by_name.push(((*name).to_owned(), value));
                 }
                 CallArg::PosSplat(_) | CallArg::KwargSplat(_) => {
-                    let problem = "arguments are given one by one".to_owned();
+                    let problem = "argument unpacking is not supported".to_owned();
                     return Err(ExpressionError::Fails(problem));
                 }
             }

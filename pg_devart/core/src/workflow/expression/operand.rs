@@ -220,7 +220,7 @@ impl<'c> Operand<'c> {
         }
         let (one, other) = (self.kind(), other.kind());
         Err(ExpressionError::Fails(format!(
-            "{one} and {other} have no order"
+            "{one} and {other} cannot be compared"
         )))
     }
 

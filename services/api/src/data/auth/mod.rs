@@ -18,7 +18,7 @@ fn granted<T: DeserializeOwned>(answer: Value) -> ApiResult<T> {
         return Err(ApiError::sign_in(code));
     }
     serde_json::from_value(answer).map_err(|error| {
-        tracing::error!(%error, "an answer of the database was not understood: {error}");
+        tracing::error!(%error, "could not parse a database response: {error}");
         ApiError::internal()
     })
 }
