@@ -1,8 +1,8 @@
 """Text that users read uses the terms of docs/reference/glossary.md.
 
-It looks at Markdown, at string literals that are sentences (console, CLI, API, Telegram, SDK,
-raised SQL messages), at the SDK's public docstrings, and at the generated copies of `--help` and
-of the OpenAPI descriptions. Comments, identifiers and code spans are not checked.
+It looks at Markdown, at string literals that are sentences (console, extension, services, both
+SDKs, SQL errors), at the SDK's public docstrings, and at the generated copies of `--help` and of
+the OpenAPI descriptions. Comments, identifiers and code spans are not checked.
 """
 
 from __future__ import annotations
@@ -36,6 +36,12 @@ _INSTEAD = {
     "95 of 100|give or take": "p95, ±",
     "reckon(?:s|ed)?": "compute",
     "brakes?": "stop and pause",
+    r"names no [\w ]+(?=: )|names nothing": "No X has the id Y",
+    "cannot be told": "could not determine",
+    "and its like": "the names of the others",
+    "makes? no sense": "is invalid",
+    "broke off": "was interrupted",
+    "database is away": "database is unavailable",
 }
 # Code spans, quoted values, parameters, placeholders, link targets, and names, flags and paths.
 _CODE = re.compile(
@@ -45,7 +51,12 @@ _COMMENT_OR_STRING = re.compile(
     r"""//[^\n]*|/\*.*?\*/|'(?:[^'\\\n]|\\.)'|\br(#*)".*?"\1|"((?:[^"\\]|\\.)*)"|`([^`]*)`""",
     re.DOTALL,
 )
-_RAISE = re.compile(r"^\s*(?:.*\bthen )?raise (?:[^;']|'[^']*')*;", re.MULTILINE)
+_QUERY = re.compile(r"\s*select\b.*\bdevart\w*\.", re.DOTALL)
+_RAISE = re.compile(
+    r"^ *(?:.*\bthen )?(?:raise |(?:perform|select) devart_private\.refuse_argument\()"
+    r"(?:[^;']|'[^']*')*;",
+    re.MULTILINE,
+)
 
 Text = tuple[int, str]
 
@@ -61,13 +72,14 @@ def _whole(source: str) -> Iterator[Text]:
 def _strings(source: str) -> Iterator[Text]:
     source = source.partition("#[cfg(test)]\nmod tests")[0]
     for match in _COMMENT_OR_STRING.finditer(source):
-        if " " in (text := match[2] or match[3] or ""):
+        if " " in (text := match[2] or match[3] or "") and not _QUERY.match(text):
             yield _at(source, match, text)
 
 
 def _raised(source: str) -> Iterator[Text]:
     for match in _RAISE.finditer(source):
-        yield _at(source, match, " ".join(re.findall(r"'([^']* [^']*)'", match[0])))
+        literals = re.findall(r"'([^']*)'", match[0])
+        yield _at(source, match, " ".join(text.strip() for text in literals if " " in text))
 
 
 def _messages(source: str) -> Iterator[Text]:
@@ -86,8 +98,8 @@ def _descriptions(source: str) -> Iterator[Text]:
 # docs/reference has `--help` and the SDK's public docstrings; schema.d.ts has the OpenAPI text.
 _SOURCES = (
     (_whole, ("*README.md", "docs/*.md", "services/kit/src/mail/letters/*.txt", ":!tests")),
-    (_strings, ("dashboards/console/src/texts/*.ts", ":!*.test.ts")),
-    (_strings, [f"services/{name}/*.rs" for name in ("api", "cli", "gateway", "telegram")]),
+    (_strings, ("dashboards/console/src/texts/*.ts", "agents/sdk-ts/src/*.ts", ":!*.test.ts")),
+    (_strings, ("pg_devart/*.rs", "services/*.rs", "dev/*.rs", ":!*/tests.rs")),
     (_raised, ("sql/idempotent/*.sql",)),
     (_messages, ("agents/sdk/src/*.py",)),
     (_descriptions, ("dashboards/console/src/api/schema.d.ts",)),
