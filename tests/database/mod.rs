@@ -1,6 +1,7 @@
 //! The schema and the extension: migrations, settings, native functions and input checks.
 
 mod argument_errors;
+mod audit;
 mod compiled_statements;
 pub mod hostile_values;
 mod kept_settings;

@@ -9,7 +9,6 @@ use crate::support::queue::{claim, create, create_many};
 use crate::support::{Database, refusal, sqlstate};
 
 const CLAIM_INDEX: &str = "devart.tasks_claim_idx";
-const FEATURE_NOT_SUPPORTED: &str = "0A000";
 
 #[tokio::test]
 async fn a_claim_refuses_an_index_that_is_not_valid_and_names_it() -> Result<()> {
@@ -36,6 +35,7 @@ async fn a_claim_refuses_an_index_that_is_not_valid_and_names_it() -> Result<()>
 #[tokio::test]
 async fn a_claim_refuses_an_index_that_is_not_as_it_was_made() -> Result<()> {
     let db = Database::create().await?;
+    db.breaks_schema();
     let agent = db.agent(&[]).await?;
     create(&db.owner, json!({"title": "waits"})).await?;
     for other in [
@@ -62,17 +62,13 @@ async fn a_setting_is_not_read_through_an_index_that_takes_different_texts_for_e
 {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;
-    let careless = sqlx::raw_sql(
+    sqlx::raw_sql(
         "create collation public.careless
              (provider = icu, locale = 'und-u-ks-level1', deterministic = false)",
     )
     .execute(&db.owner)
-    .await;
-    if sqlstate(&careless) == FEATURE_NOT_SUPPORTED {
-        // Only ICU has such collations, and this server was built without it.
-        return Ok(());
-    }
-    careless?;
+    .await
+    .context("this test needs a PostgreSQL that was built with ICU")?;
     sqlx::raw_sql(
         "alter table devart.system_settings drop constraint system_settings_pkey;
          create index system_settings_pkey on devart.system_settings (key collate public.careless)",
@@ -92,6 +88,7 @@ async fn a_history_that_is_no_plain_table_is_refused() -> Result<()> {
          create foreign table devart.task_events (task_id uuid) server nowhere",
     ] {
         let db = Database::create().await?;
+        db.breaks_schema();
         let mut session = db.session().await?;
         let sql = format!("alter table devart.task_events rename to kept; {other};");
         crate::support::run_sql(&mut session, sql).await?;
@@ -113,6 +110,7 @@ async fn a_column_whose_type_was_changed_is_refused_and_named() -> Result<()> {
         ("tasks", "attempt", "text"),
     ] {
         let db = Database::create().await?;
+        db.breaks_schema();
         let mut session = db.session().await?;
         create(&mut session, json!({"title": "before"})).await?;
         let sql = format!(
@@ -278,6 +276,7 @@ async fn a_trigger_of_others_may_claim_within_a_claim() -> Result<()> {
 #[tokio::test]
 async fn a_library_before_its_schema_says_that_migrate_is_missing() -> Result<()> {
     let db = Database::create().await?;
+    db.breaks_schema();
     sqlx::raw_sql("alter table devart.tasks drop column needs_approval cascade")
         .execute(&db.owner)
         .await?;

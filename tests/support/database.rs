@@ -27,6 +27,7 @@ pub struct Database {
     /// Connections of the superuser.
     pub owner: Owner,
     writes_money: AtomicBool,
+    breaks_schema: AtomicBool,
 }
 
 /// A registered agent.
@@ -91,12 +92,18 @@ impl Database {
             name,
             owner: Owner::new(owner),
             writes_money: AtomicBool::new(false),
+            breaks_schema: AtomicBool::new(false),
         })
     }
 
     /// Says that the test writes ledger, holds or sums by hand, so that they need not add up.
     pub fn writes_money(&self) {
         self.writes_money.store(true, Ordering::Relaxed);
+    }
+
+    /// Skips the audit, for a test that breaks the schema so that the audit's queries cannot run.
+    pub fn breaks_schema(&self) {
+        self.breaks_schema.store(true, Ordering::Relaxed);
     }
 
     /// The superuser's connection string.
@@ -333,7 +340,7 @@ async fn clear_of_midnight() {
 impl Drop for Database {
     fn drop(&mut self) {
         let audits_money = !self.writes_money.load(Ordering::Relaxed);
-        let left = match thread::panicking() {
+        let left = match thread::panicking() || self.breaks_schema.load(Ordering::Relaxed) {
             true => Vec::new(),
             false => operator::left_in(&self.url(), audits_money),
         };

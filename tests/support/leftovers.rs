@@ -5,6 +5,12 @@ use sqlx::{Connection, PgConnection};
 
 use super::maintenance::maintain;
 
+/// A service that outlives the database's value would reconnect, and could deadlock with the audit.
+const REFUSE_SERVICES: &str = "
+    do $$ begin
+        execute format('alter database %I connection limit 0', current_database());
+    end $$";
+
 /// Whoever is still there would go with the database, and may have a lock.
 const SHUT_OUT: &str = "
     select pg_terminate_backend(pid) from pg_stat_activity
@@ -31,16 +37,14 @@ pub async fn left_in(url: &str, audits_money: bool) -> sqlx::Result<Vec<String>>
     if !is_devart {
         return Ok(Vec::new());
     }
+    sqlx::query(REFUSE_SERVICES).execute(&mut session).await?;
     sqlx::query(SHUT_OUT).execute(&mut session).await?;
     let mut left = stuck_tasks(&mut session).await?;
     if audits_money {
-        let found: sqlx::Result<Vec<String>> = sqlx::query_scalar(WRONG_MONEY)
+        let found: Vec<String> = sqlx::query_scalar(WRONG_MONEY)
             .fetch_all(&mut session)
-            .await;
-        match found {
-            Ok(found) => left.extend(found),
-            Err(error) => eprintln!("nobody knows whether money adds up: {error}"),
-        }
+            .await?;
+        left.extend(found);
     }
     Ok(left)
 }

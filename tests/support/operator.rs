@@ -65,11 +65,8 @@ pub fn left_in(url: &str, audits_money: bool) -> Vec<String> {
     let ask = || runtime().block_on(leftovers::left_in(url, audits_money));
     match thread::scope(|scope| scope.spawn(ask).join()) {
         Ok(Ok(left)) => left,
-        // Some tests leave too little of devart to ask it.
-        failed => {
-            eprintln!("nobody knows what is left: {failed:?}");
-            Vec::new()
-        }
+        Ok(Err(error)) => vec![format!("the audit failed: {error}")],
+        Err(_) => vec!["the audit panicked".to_owned()],
     }
 }
 
