@@ -307,7 +307,12 @@ async fn every_status_that_a_request_can_be_refused_with_is_documented() -> Resu
     let document = api.anonymous.get("/api/openapi.json").await?.expect(200);
     let documented = &document["paths"]["/api/tasks"]["post"]["responses"];
     let supervisor = api.client(db.person("supervisor").await?);
-    let post = || supervisor.request(reqwest::Method::POST, "/api/tasks");
+    // The API closes the connection of a request that it refuses unread.
+    let post = || {
+        supervisor
+            .reconnected()
+            .request(reqwest::Method::POST, "/api/tasks")
+    };
     let large = "x".repeat(2 * 1024 * 1024);
     let mut late = connect(&hasty).await?;
     let token = db.person("supervisor").await?.token().context("a token")?;

@@ -77,8 +77,10 @@ async fn bad_input_gets_an_error_in_the_routes_format_and_costs_nothing() -> Res
             ("<html>", 400, "not a JSON object"),
             (&huge, 413, "32 MiB"),
         ] {
+            // The gateway closes the connection of a request that it refuses unread.
             let sent = world
                 .client
+                .reconnected()
                 .request(Method::POST, route)
                 .body(body.to_owned());
             assert_error(&send(sent).await?, route, status, words);

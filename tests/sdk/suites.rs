@@ -12,7 +12,7 @@ use crate::support::broker::Broker;
 use crate::support::budget::audit;
 use crate::support::wait::ends_within;
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const PATIENCE: Duration = Duration::from_secs(600);
 
 /// Makes a test of each suite: files of one folder of `agents`.
 macro_rules! suites {

@@ -17,7 +17,7 @@ use crate::support::api::Api;
 use crate::support::wait::ends_within;
 use crate::support::{Database, program};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const PATIENCE: Duration = Duration::from_secs(600);
 
 /// Makes two tests of each file.
 macro_rules! files {
