@@ -3,4 +3,5 @@
 //! A guide that needs the fixtures of one area is tested in that area's folder.
 
 mod guides;
+mod interactive;
 mod references;

@@ -153,7 +153,11 @@ pub fn install(layout: &Layout, folder: &Path, log: &Path) -> Result<bool> {
 /// What tests in JavaScript run in: packages, and Chromium. Also what reads PDF.
 pub fn for_tests(layout: &Layout, stage: &Stage, log: &Path) -> Result<((), String)> {
     let browser = "chromium-headless-shell";
-    for (program, package) in [(browser, browser), ("pdftotext", "poppler-utils")] {
+    for (program, package) in [
+        (browser, browser),
+        ("pdftotext", "poppler-utils"),
+        ("jq", "jq"),
+    ] {
         if !Path::new("/usr/bin").join(program).exists() {
             stage.note(&format!("installing {package}"));
             packages::install(&[package.to_owned()], log)?;
