@@ -6,12 +6,37 @@ use uuid::Uuid;
 
 use super::caller::{Audience, McpCaller};
 use super::loopback::{Arguments, Loopback, Outcome};
+use super::size;
 
 /// How long `create_sandbox` waits for the sandbox to start.
 const SANDBOX_START_SECONDS: u32 = 25;
 
-/// Runs a tool of the catalog.
+/// Runs a tool of the catalog, with a smaller page if the result is too large for clients.
 pub async fn call(
+    api: &Loopback,
+    caller: &McpCaller,
+    tool: &str,
+    mut arguments: Arguments,
+) -> Outcome {
+    let mut lowered: Option<usize> = None;
+    loop {
+        let mut result = request(api, caller, tool, arguments.clone()).await?;
+        if let Some(limit) = lowered {
+            let note = format!("The limit was lowered to {limit}. Read the next page for more.");
+            result["note"] = json!(note);
+        }
+        lowered = size::smaller_limit(&result);
+        // Only tools that read have a limit.
+        match (lowered, arguments.get_mut("limit")) {
+            (Some(smaller), Some(limit)) if Some(smaller as u64) < limit.as_u64() => {
+                *limit = json!(smaller)
+            }
+            _ => return Ok(size::fit(tool, result)),
+        }
+    }
+}
+
+async fn request(
     api: &Loopback,
     caller: &McpCaller,
     tool: &str,
@@ -59,7 +84,11 @@ pub async fn call(
         "run_workflow" => return run_workflow(api, arguments).await,
         "request_approval" => return request_approval(api, arguments).await,
         "create_sandbox" => return create_sandbox(api, caller, arguments).await,
-        "get_task" => task_path(api, &mut arguments, "").await?,
+        "get_task" => {
+            let path = task_path(api, &mut arguments, "").await?;
+            let task = api.get(&path, Arguments::new()).await?;
+            return size::part_of(task, &arguments);
+        }
         "explain_task" => task_path(api, &mut arguments, "/why").await?,
         "get_task_logs" => task_path(api, &mut arguments, "/logs").await?,
         "get_task_costs" => task_path(api, &mut arguments, "/costs").await?,
@@ -81,7 +110,7 @@ async fn task_path(api: &Loopback, arguments: &mut Arguments, rest: &str) -> Out
 /// Removes the argument `<kind>_id`: a UUID, or the short id that users see in the console.
 async fn take_id(api: &Loopback, arguments: &mut Arguments, kind: &str) -> Outcome<Uuid> {
     let given = arguments.remove(&format!("{kind}_id")).unwrap_or_default();
-    let text = given.as_str().unwrap_or_default();
+    let text = given.as_str().unwrap_or_default().trim();
     if text.len() != 8 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         let id = text.parse();
         return id.map_err(|_| format!("{kind}_id must be the UUID of a {kind}, not {given}."));

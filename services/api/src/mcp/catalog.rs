@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::caller::{Audience, McpCaller};
+use super::coercion::coerce;
 use super::loopback::{Arguments, Outcome};
 
 static TOOLS: LazyLock<Vec<Entry>> = LazyLock::new(|| {
@@ -67,14 +68,13 @@ impl Entry {
 
     /// Checks the names of the arguments, and adds defaults and those of the lease. The API checks
     /// their values.
-    pub fn complete(&self, caller: &McpCaller, mut arguments: Arguments) -> Outcome<Arguments> {
+    pub fn complete(&self, caller: &McpCaller, given: Arguments) -> Outcome<Arguments> {
         let schema = self.shown_to(caller).schema_as_json_value();
         let properties = schema["properties"]
             .as_object()
             .cloned()
             .unwrap_or_default();
-        // Models often send null for an argument that they mean to omit.
-        arguments.retain(|_, value| !value.is_null());
+        let mut arguments = coerce(&schema, given);
         if let Some(unknown) = arguments.keys().find(|it| !properties.contains_key(*it)) {
             let (tool, known) = (self.name(), Vec::from_iter(properties.keys()));
             return Err(format!(

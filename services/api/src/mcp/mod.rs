@@ -4,8 +4,10 @@
 mod caller;
 mod calls;
 mod catalog;
+mod coercion;
 mod loopback;
 mod server;
+mod size;
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ use rmcp::{ErrorData, RoleServer, ServerHandler};
 
 use super::caller::McpCaller;
 use super::loopback::Loopback;
-use super::{calls, catalog};
+use super::{calls, catalog, size};
 
 const REVISIONS: &[ProtocolVersion] = &[
     ProtocolVersion::V_2025_06_18,
@@ -70,7 +70,9 @@ impl ServerHandler for Server {
         let outcome = context.ct.run_until_cancelled(call).await;
         let result = match outcome.unwrap_or_else(|| Err("The call was cancelled.".to_owned())) {
             Ok(value) => CallToolResult::structured(value),
-            Err(message) => CallToolResult::error(vec![ContentBlock::text(message)]),
+            Err(message) => {
+                CallToolResult::error(vec![ContentBlock::text(size::fit_message(message))])
+            }
         };
         Ok(result.into())
     }
