@@ -7,14 +7,20 @@ use devart_common::layout::cache_dir;
 use rust_decimal::Decimal;
 use serde_json::json;
 use tokio::process::Command;
+use tokio::sync::Mutex;
 
 use crate::runner::World;
 use crate::support::gateway::add_model;
 use crate::support::queue;
 use crate::support::wait::eventually;
 
+const CODEX: &str = "@openai/codex@0.177.3";
+const OPENCODE: &str = "opencode-ai@1.19.5";
+
 /// Installs an npm package the first time, and returns the folder of its programs.
 async fn install(preset: &str, package: &str) -> Result<PathBuf> {
+    static INSTALLING: Mutex<()> = Mutex::const_new(());
+    let _alone = INSTALLING.lock().await;
     let folder = cache_dir()?
         .join("coding-agents")
         .join(package.replace('/', "-"));
@@ -51,7 +57,6 @@ async fn finishes_after_approval(preset: &str, package: &str) -> Result<()> {
     world.reaches(id, "AWAITING_APPROVAL").await;
     world.prints(&format!("task {id}: ended")).await;
     assert_eq!(world.provider.served().calls, 0);
-    // An approval pays for one call, so the task asks again for the call after the tool.
     let task = eventually("the task is done", async || {
         world.approve().await.ok()?;
         let task = queue::task(&world.db.owner, id).await.ok()?;
@@ -86,12 +91,72 @@ async fn finishes_after_approval(preset: &str, package: &str) -> Result<()> {
     Ok(())
 }
 
+/// The task waits for a tool's approval, and then for budget. One session spans the three attempts.
+async fn continues_its_session(preset: &str, package: &str) -> Result<()> {
+    let programs = install(preset, package).await?;
+    let world = World::with_mail().await?;
+    add_model(
+        &world.db.owner,
+        "smart",
+        json!({"upstream": "mock:tool=send"}),
+    )
+    .await?;
+    let hold = world.folder.write("hold", "")?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", preset, "--resume", "--tools", "mail"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let id = world.create(json!({"title": "Send the email"})).await?;
+
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    assert_eq!(world.emails_sent(), 0);
+    assert_eq!(world.approve().await?, 1);
+    eventually("the tool runs", async || {
+        (world.emails_sent() == 1).then_some(())
+    })
+    .await;
+    let exhausted = json!({"upstream": "mock:tokens=3", "budget_usd": 0});
+    add_model(&world.db.owner, "smart", exhausted).await?;
+    std::fs::remove_file(hold)?;
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    assert_eq!(world.provider.served().calls, 2);
+    assert_eq!(world.approve().await?, 1);
+
+    let task = world.reaches(id, "DONE").await;
+    assert_eq!(
+        (task.attempt, task.retry_count, world.emails_sent()),
+        (3, 0, 1)
+    );
+    let requests: Vec<String> = sqlx::query_scalar(
+        "select b.request::text from devart.model_calls c, devart.model_call_bodies(c.id) b
+         where c.task_id = $1 and c.attempt = 3",
+    )
+    .bind(id)
+    .fetch_all(&world.db.owner)
+    .await?;
+    assert_eq!(requests.len(), 1, "a call was repeated");
+    assert!(
+        requests[0].contains("receipt-"),
+        "the session lost the tool's result"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn codex_continues_its_session_after_approvals() -> Result<()> {
+    continues_its_session("codex", CODEX).await
+}
+
+#[tokio::test]
+async fn opencode_continues_its_session_after_approvals() -> Result<()> {
+    continues_its_session("opencode", OPENCODE).await
+}
+
 #[tokio::test]
 async fn codex_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
-    finishes_after_approval("codex", "@openai/codex@0.177.3").await
+    finishes_after_approval("codex", CODEX).await
 }
 
 #[tokio::test]
 async fn opencode_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
-    finishes_after_approval("opencode", "opencode-ai@1.19.5").await
+    finishes_after_approval("opencode", OPENCODE).await
 }

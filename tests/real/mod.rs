@@ -1,5 +1,6 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
+mod aider;
 mod coding_agents;
 mod deploy;
 mod deployment;

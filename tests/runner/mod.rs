@@ -1,14 +1,17 @@
 //! `devart agent run`, against the real API and gateway.
 
 mod interruptions;
+mod outcomes;
+mod resume;
 mod tasks;
+mod tools;
 
 use std::fs::File;
 
 use anyhow::{Context, Result};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 use uuid::Uuid;
 
@@ -19,6 +22,21 @@ use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::http::Http;
 use crate::support::wait::eventually;
 use crate::support::{Database, program, queue};
+
+/// The start of a Python agent: its task, and requests to the gateway.
+const PRELUDE: &str = r#"
+import json, os, urllib.request
+task = json.load(open(os.environ["DEVART_TASK_FILE"]))
+def post(url, body):
+    headers = {"Authorization": "Bearer " + os.environ["DEVART_GATEWAY_KEY"],
+               "Content-Type": "application/json", "Accept": "application/json, text/event-stream",
+               "MCP-Protocol-Version": "2025-06-18"}
+    request = urllib.request.Request(url, json.dumps(body).encode(), headers)
+    return urllib.request.urlopen(request).read().decode()
+def chat(model):
+    body = {"model": model, "messages": [{"role": "user", "content": "Hi"}]}
+    return post(os.environ["OPENAI_BASE_URL"] + "/chat/completions", body)
+"#;
 
 /// A control plane with one agent.
 pub struct World {
@@ -33,14 +51,30 @@ pub struct World {
 
 impl World {
     pub async fn start() -> Result<Self> {
+        Self::start_in(Folder::new()?, &[]).await
+    }
+
+    /// One whose gateway has the tool server `mail`.
+    pub async fn with_mail() -> Result<Self> {
+        let folder = Folder::new()?;
+        let script = folder.write("mail_server.py", include_str!("mail_server.py"))?;
+        let mail = json!({"command": "/usr/bin/python3", "args": [script, folder.path("")]});
+        let config = folder.write(
+            "mcp.json",
+            json!({"mcpServers": {"mail": mail}}).to_string(),
+        )?;
+        Self::start_in(folder, &[("GATEWAY_MCP_CONFIG", config.as_str())]).await
+    }
+
+    async fn start_in(folder: Folder, of_gateway: &[(&str, &str)]) -> Result<Self> {
         let (db, provider) = (Database::create().await?, MockProvider::start(0).await?);
-        let gateway = Gateway::start(&db, &provider.url).await?;
+        let gateway = Gateway::start_with(&db, &provider.url, of_gateway).await?;
         let variables = [("GATEWAY_URL", gateway.url.as_str())];
         let api = Api::start_with(&db.authenticator_url(), &variables).await?;
         Ok(Self {
             admin: api.client(db.person("admin").await?),
             agent: db.agent(&["coding"]).await?,
-            folder: Folder::new()?,
+            folder,
             api,
             _gateway: gateway,
             provider,
@@ -96,6 +130,20 @@ impl World {
         Ok(lines
             .filter_map(|it| Some(it["message"].as_str()?.to_owned()))
             .collect())
+    }
+
+    /// Waits until the task's log has this.
+    pub async fn logs(&self, id: Uuid, text: &str) {
+        eventually(&format!("the task logs {text}"), async || {
+            let log = self.log(id).await.ok()?;
+            log.concat().contains(text).then_some(())
+        })
+        .await;
+    }
+
+    pub fn emails_sent(&self) -> usize {
+        let sent = std::fs::read_to_string(self.folder.path("sent"));
+        sent.unwrap_or_default().lines().count()
     }
 
     /// Waits until the runner has printed this.

@@ -68,7 +68,8 @@ impl Api {
     pub fn gateway(&self, reported_url: &str) -> Result<Self> {
         let gateway = Self::new(&gateway_root(reported_url), &self.key)?;
         Ok(Self {
-            key_header: "X-Api-Key",
+            key_header: "Authorization",
+            key: format!("Bearer {}", self.key),
             ..gateway
         })
     }

@@ -1,39 +1,40 @@
 //! One attempt of a task: starts the command, waits for it, and reports how it ended.
 
-use std::fs::{self, File};
-use std::path::Path;
-use std::process::Stdio;
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use devart_common::{output::one_line, say, warn};
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::process::Command;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use crate::api::{Api, Failure, gateway_root};
-use crate::directory::Directory;
-use crate::environment::Variables;
+use crate::api::{Api, Failure};
+use crate::cleanup;
+use crate::crashes::{self, Crashes};
+use crate::directory::{self, Directory};
+use crate::launch::{self, Launch};
 use crate::leases::{Interruption, Lease, Leases};
 use crate::options::Options;
 use crate::output::{self, Tail};
 use crate::process::Process;
 use crate::program::Program;
 
-/// Half of the API's limit for a result, which leaves room for JSON's escapes.
 const RESULT_BYTES: usize = 128 * 1024;
+/// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
+const RESULT_JSON_BYTES: usize = 255 * 1024;
 const ERROR_BYTES: usize = 2000;
 /// How long the last output may take. A process that left the group can keep the pipes open.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
-/// The variables whose values must not reach the log or the result.
-const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "OPENAI_API_KEY"];
 
 enum Outcome {
     Completed(String),
     Failed(String),
+    /// Another attempt would fail in the same way.
+    FailedPermanently(String),
+    Crashed(String),
     Untrusted,
     Interrupted(Interruption),
 }
@@ -44,6 +45,7 @@ pub struct Attempt<'a> {
     pub program: &'a Program,
     pub options: &'a Options,
     pub leases: &'a Leases,
+    pub crashes: &'a Crashes,
     pub lease: Lease,
     pub task: Value,
 }
@@ -58,7 +60,22 @@ impl Attempt<'_> {
             let executed = self.execute(interrupted).await;
             executed.unwrap_or_else(|error| Outcome::Failed(format!("{error:#}")))
         };
-        match self.report(outcome).await {
+        let is_final = matches!(
+            outcome,
+            Outcome::Completed(_) | Outcome::FailedPermanently(_)
+        );
+        let reported = self.report(outcome).await;
+        let has_ended = is_final && reported.is_ok();
+        if has_ended {
+            self.crashes.forget(id);
+        }
+        if self.options.resume && !self.options.keep {
+            match has_ended {
+                true => directory::remove(id),
+                false => cleanup::remove_if_ended(self.api, id).await,
+            }
+        }
+        match reported {
             Ok(summary) => say!("task {id}: {summary}"),
             Err(failure) if failure.is_lease_lost() => say!("task {id}: {}", self.lost()),
             Err(failure) => warn!("task {id}: its outcome could not be reported: {failure}"),
@@ -66,7 +83,9 @@ impl Attempt<'_> {
     }
 
     async fn execute(&self, mut interrupted: oneshot::Receiver<Interruption>) -> Result<Outcome> {
-        let directory = Directory::create(self.lease.task_id, self.options.keep).await?;
+        let owner = self.options.resume.then(|| self.program.owner(self.api));
+        let directory =
+            Directory::create(self.lease.task_id, self.options.keep, owner.as_deref()).await?;
         if self.options.keep {
             say!(
                 "task {}: its files are in {}",
@@ -74,7 +93,28 @@ impl Attempt<'_> {
                 directory.path.display()
             );
         }
-        let (mut command, secrets) = self.prepare(&directory.path).await?;
+        let Launch {
+            mut command,
+            secrets,
+            continues_session,
+        } = launch::prepare(
+            self.api,
+            self.program,
+            self.lease,
+            &self.task,
+            &directory.path,
+        )
+        .await?;
+        if self.options.resume && self.task["attempt"] != 1 {
+            let note = match (continues_session, directory.is_resumed) {
+                (true, _) => "continuing the session of an earlier attempt",
+                (false, true) => "starting again with the files of an earlier attempt",
+                (false, false) => {
+                    "starting afresh: this machine has no files of an earlier attempt"
+                }
+            };
+            self.log(note).await;
+        }
         let starting = || format!("starting {}", self.program.executable.display());
         let mut process = Process::start(&mut command).with_context(starting)?;
 
@@ -102,92 +142,84 @@ impl Attempt<'_> {
         };
         process.end().await;
         let _drained = timeout(DRAIN_TIMEOUT, copying.join_all()).await;
-        Ok(match ended {
-            Ok(status) if status.success() => Outcome::Completed(result.text(&secrets)),
-            Ok(status) => {
-                // During a stop the gateway refuses calls at once, before the next heartbeat.
-                let _asked = self.leases.beat(self.api).await;
-                if let Ok(interruption) = interrupted.try_recv() {
-                    return Ok(Outcome::Interrupted(interruption));
-                }
-                let error = format!("the command failed ({status})\n{}", errors.text(&secrets));
-                Outcome::Failed(error.trim_end().to_owned())
-            }
-            Err(outcome) => outcome,
-        })
+        let status = match ended {
+            Ok(status) => status,
+            Err(outcome) => return Ok(outcome),
+        };
+        let (result, errors) = (result.text(&secrets), errors.text(&secrets));
+        if status.success() && self.confirms_success().await? {
+            return Ok(Outcome::Completed(output::end_of(
+                &result,
+                RESULT_JSON_BYTES,
+            )));
+        }
+        // During a stop the gateway refuses calls at once, before the next heartbeat.
+        let _asked = self.leases.beat(self.api).await;
+        if let Ok(interruption) = interrupted.try_recv() {
+            return Ok(Outcome::Interrupted(interruption));
+        }
+        let printed = format!("{}\n{errors}", output::end_of(&result, ERROR_BYTES));
+        Ok(self.diagnose(status, printed.trim()).await)
     }
 
-    /// Writes the task's files, and returns the command with the tokens that it is given.
-    async fn prepare(&self, directory: &Path) -> Result<(Command, Vec<String>)> {
-        let [work, state, temporary, json, text] =
-            ["work", "state", "tmp", "task.json", "task.txt"].map(|it| directory.join(it));
-        fs::create_dir(&work)?;
-        fs::create_dir(&state)?;
-        fs::create_dir(&temporary)?;
-        let mut task = self.task.clone();
-        task.as_object_mut().and_then(|it| it.remove("lease_token"));
-        fs::write(&json, task.to_string())?;
-        let parts = [self.text_of("title"), self.text_of("description")];
-        fs::write(&text, format!("{}\n", parts.join("\n\n").trim_end()))?;
-
-        let mut variables = self.credentials().await?;
-        let secrets = TOKENS
-            .iter()
-            .filter_map(|it| variables.get(*it).cloned())
-            .collect();
-        for (name, path) in [
-            ("PWD", &work),
-            ("TMPDIR", &temporary),
-            ("DEVART_STATE_DIR", &state),
-            ("DEVART_TASK_FILE", &json),
-        ] {
-            variables.insert(name.to_owned(), path.display().to_string());
+    /// Whether an exit status of 0 means that the work was done.
+    async fn confirms_success(&self) -> Result<bool> {
+        if !self.program.preset.check_last_call {
+            return Ok(true);
         }
-        let (arguments, variables) = self.program.invocation(variables);
-        let mut command = Command::new(&self.program.executable);
-        command
-            .args(arguments)
-            .env_clear()
-            .envs(variables)
-            .current_dir(work);
-        command
-            .stdin(File::open(text)?)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        Ok((command, secrets))
+        let call = self.last_model_call().await?;
+        // The gateway may not have recorded the end of a stream yet.
+        Ok(call["outcome"] == "succeeded" || call["outcome"] == "running")
     }
 
-    /// The addresses of the API and the gateway, with tokens that are limited to this task.
-    async fn credentials(&self) -> Result<Variables> {
-        let token = self.change(Method::POST, "token", json!({})).await?;
-        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let mut variables = vec![
-            ("DEVART_API_URL", self.api.url.clone()),
-            ("DEVART_MCP_URL", format!("{}/mcp", self.api.url)),
-            ("DEVART_TASK_ID", self.lease.task_id.to_string()),
-            ("DEVART_TASK_TOKEN", text(&token["token"])),
-        ];
-        match self.change(Method::POST, "gateway", json!({})).await {
-            Ok(access) => {
-                let root = gateway_root(&text(&access["base_url"]));
-                variables.extend([
-                    ("OPENAI_BASE_URL", format!("{root}/v1")),
-                    ("OPENAI_API_KEY", text(&access["api_key"])),
-                    ("ANTHROPIC_BASE_URL", root),
-                    ("ANTHROPIC_AUTH_TOKEN", text(&access["api_key"])),
-                ]);
-            }
-            Err(failure) if failure.code == "no_gateway" && !self.program.needs_gateway() => (),
-            Err(failure) => return Err(failure.into()),
+    /// Finds out why the command did not succeed, and whether to run it again.
+    async fn diagnose(&self, status: ExitStatus, printed: &str) -> Outcome {
+        let explained = |cause: &str| format!("{cause}\n{printed}").trim_end().to_owned();
+        if let Some(signal) = crashes::signal(status) {
+            let cause = format!("the command crashed ({signal})");
+            let path = format!("/api/tasks/{}", self.lease.task_id);
+            let task = self.api.get(&path).await.unwrap_or_default();
+            let allowed = task["max_retries"].as_u64().unwrap_or(u64::MAX);
+            return match self.crashes.add(self.lease.task_id) > allowed {
+                true => Outcome::FailedPermanently(explained(&cause)),
+                false => Outcome::Crashed(cause),
+            };
         }
-        Ok(variables
-            .into_iter()
-            .map(|(name, value)| (name.to_owned(), value))
-            .collect())
+        let mut cause = match status.success() {
+            true => "the command exited without a response from the model".to_owned(),
+            false => format!("the command failed ({status})"),
+        };
+        let call = self.last_model_call().await.unwrap_or_default();
+        if let Some(error) = call["error"].as_str() {
+            cause.push_str("\nits last model call failed: ");
+            cause.extend(error.chars().take(ERROR_BYTES));
+        }
+        // The gateway or the provider does not know the model.
+        match call["status_code"] == 404 {
+            true => Outcome::FailedPermanently(explained(&cause)),
+            false => Outcome::Failed(explained(&cause)),
+        }
+    }
+
+    /// Null if this attempt has made none.
+    async fn last_model_call(&self) -> Result<Value, Failure> {
+        let path = format!("/api/model-calls?task_id={}&limit=1", self.lease.task_id);
+        let page = self.api.get(&path).await?;
+        let call = page["items"].get(0);
+        let call = call.filter(|it| it["attempt"] == self.task["attempt"]);
+        Ok(call.cloned().unwrap_or_default())
+    }
+
+    /// Adds a line of the runner's own to the task's log.
+    async fn log(&self, note: &str) {
+        let body = json!({"lines": [{"message": format!("devart: {note}")}]});
+        // The attempt does not depend on its log.
+        let _logged = self.change(Method::POST, "logs", body).await;
     }
 
     /// Returns a line for the runner's own output.
     async fn report(&self, outcome: Outcome) -> Result<String, Failure> {
+        let retryable = !matches!(outcome, Outcome::FailedPermanently(_));
         let error = match outcome {
             Outcome::Completed(result) => {
                 let body = json!({"status": "DONE", "result": result});
@@ -198,7 +230,13 @@ impl Attempt<'_> {
                     completed => return completed.map(|_| "completed".to_owned()),
                 }
             }
-            Outcome::Failed(error) => error,
+            Outcome::Failed(error) | Outcome::FailedPermanently(error) => error,
+            // A reported failure would turn replay off.
+            Outcome::Crashed(cause) => {
+                self.log(&cause).await;
+                self.leases.expire(self.api, self.lease).await?;
+                return Ok(format!("requeued: {cause}"));
+            }
             Outcome::Untrusted => {
                 let reason = "it has untrusted input, and --allow-untrusted is not set";
                 let body = json!({"error": reason, "for_now": true});
@@ -211,7 +249,7 @@ impl Attempt<'_> {
             }
             Outcome::Interrupted(Interruption::LeaseLost) => return Ok(self.lost()),
         };
-        let body = json!({"error": error, "retryable": true});
+        let body = json!({"error": error, "retryable": retryable});
         self.change(Method::POST, "report-failure", body).await?;
         Ok(format!("failed: {}", one_line(&error)))
     }
@@ -221,15 +259,8 @@ impl Attempt<'_> {
         format!("ended: it was cancelled, timed out or waits for approval; see `devart why {id}`")
     }
 
-    async fn change(
-        &self,
-        method: Method,
-        action: &str,
-        mut body: Value,
-    ) -> Result<Value, Failure> {
-        body["lease_token"] = json!(self.lease.lease_token);
-        let path = format!("/api/tasks/{}/{action}", self.lease.task_id);
-        self.api.change(method, &path, &body).await
+    async fn change(&self, method: Method, action: &str, body: Value) -> Result<Value, Failure> {
+        self.lease.change(self.api, method, action, body).await
     }
 
     fn text_of(&self, field: &str) -> &str {

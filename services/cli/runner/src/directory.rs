@@ -1,4 +1,4 @@
-//! The directory of one attempt.
+//! The directory of a task.
 
 use std::fs::{self, DirBuilder, File};
 use std::io::ErrorKind;
@@ -12,41 +12,97 @@ use uuid::Uuid;
 
 /// How often to look, every 100 ms, whether an earlier attempt has left the directory.
 const TRIES: u32 = 100;
+const PREFIX: &str = "devart-task-";
+/// Marks a directory that `--resume` has kept, and names the runners that may continue in it.
+const OWNER_FILE: &str = "owner";
 
-/// An empty, private directory that is removed when dropped, unless it is kept.
+/// A private directory that is removed when dropped, unless it is kept.
 pub struct Directory {
     pub path: PathBuf,
+    /// It has the files of an earlier attempt.
+    pub is_resumed: bool,
     is_kept: bool,
     _lock: File,
 }
 
 impl Directory {
     /// Every attempt of a task gets the same path if it is free. Coding agents put the path into
-    /// their prompts, and the gateway replays only identical requests.
-    pub async fn create(task_id: Uuid, is_kept: bool) -> Result<Self> {
-        let usual = std::env::temp_dir().join(format!("devart-task-{task_id}"));
+    /// their prompts, and the gateway replays only identical requests. With an `owner`, the
+    /// directory outlasts the attempt, and the same owner finds its files again.
+    pub async fn create(task_id: Uuid, is_kept: bool, owner: Option<&str>) -> Result<Self> {
+        let usual = path_of(task_id);
         let other = usual.with_extension(random::word(8));
         for path in (0..TRIES).map(|_| &usual).chain([&other]) {
             let context = || format!("preparing the directory {}", path.display());
-            if let Some(lock) = take(path).with_context(context)? {
-                return Ok(Self {
-                    path: path.clone(),
-                    is_kept,
-                    _lock: lock,
-                });
+            let owner = owner.filter(|_| *path == usual);
+            if let Some(directory) = Self::take(path, is_kept, owner).with_context(context)? {
+                return Ok(directory);
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         anyhow::bail!("the directory {} is in use", usual.display())
     }
+
+    fn take(path: &Path, is_kept: bool, owner: Option<&str>) -> Result<Option<Self>> {
+        match DirBuilder::new().mode(0o700).create(path) {
+            Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error.into()),
+            _ => (),
+        }
+        let Some(lock) = lock(path)? else {
+            return Ok(None);
+        };
+        let is_resumed = owner.is_some_and(|it| belongs_to(path, it));
+        if !is_resumed {
+            empty(path)?;
+            if let Some(owner) = owner {
+                fs::write(path.join(OWNER_FILE), owner)?;
+            }
+        }
+        Ok(Some(Self {
+            path: path.to_owned(),
+            is_resumed,
+            is_kept: is_kept || owner.is_some(),
+            _lock: lock,
+        }))
+    }
 }
 
-/// Locks and empties the directory. Returns none while another process or user has it.
-fn take(path: &Path) -> Result<Option<File>> {
-    match DirBuilder::new().mode(0o700).create(path) {
-        Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error.into()),
-        _ => (),
+/// The tasks whose directories this owner has kept.
+pub fn tasks_of(owner: &str) -> Vec<Uuid> {
+    let Ok(entries) = fs::read_dir(std::env::temp_dir()) else {
+        return Vec::new();
+    };
+    entries
+        .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+        .filter_map(|name| name.strip_prefix(PREFIX)?.parse::<Uuid>().ok())
+        .filter(|task_id| belongs_to(&path_of(*task_id), owner))
+        .collect()
+}
+
+/// Removes a kept directory, unless an attempt is using it.
+pub fn remove(task_id: Uuid) {
+    let path = path_of(task_id);
+    if let Ok(Some(_lock)) = lock(&path) {
+        remove_locked(&path);
     }
+}
+
+fn remove_locked(path: &Path) {
+    if let Err(error) = fs::remove_dir_all(path) {
+        warn!("could not remove {}: {error}", path.display());
+    }
+}
+
+fn path_of(task_id: Uuid) -> PathBuf {
+    std::env::temp_dir().join(format!("{PREFIX}{task_id}"))
+}
+
+fn belongs_to(path: &Path, owner: &str) -> bool {
+    fs::read_to_string(path.join(OWNER_FILE)).is_ok_and(|it| it == owner)
+}
+
+/// Returns none while another process or user has the directory.
+fn lock(path: &Path) -> Result<Option<File>> {
     let Some(lock) = File::open(path).ok().filter(|it| it.try_lock().is_ok()) else {
         return Ok(None);
     };
@@ -57,6 +113,11 @@ fn take(path: &Path) -> Result<Option<File>> {
     if !is_ours {
         return Ok(None);
     }
+    ensure!(locked.mode() & 0o077 == 0, "other users can enter it");
+    Ok(Some(lock))
+}
+
+fn empty(path: &Path) -> Result<()> {
     for entry in fs::read_dir(path)? {
         let entry = entry?;
         match entry.file_type()?.is_dir() {
@@ -64,16 +125,13 @@ fn take(path: &Path) -> Result<Option<File>> {
             false => fs::remove_file(entry.path())?,
         }
     }
-    ensure!(locked.mode() & 0o077 == 0, "other users can enter it");
-    Ok(Some(lock))
+    Ok(())
 }
 
 impl Drop for Directory {
     fn drop(&mut self) {
-        if !self.is_kept
-            && let Err(error) = fs::remove_dir_all(&self.path)
-        {
-            warn!("could not remove {}: {error}", self.path.display());
+        if !self.is_kept {
+            remove_locked(&self.path);
         }
     }
 }

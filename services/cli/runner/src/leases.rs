@@ -8,7 +8,7 @@ use devart_common::warn;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::sync::oneshot;
+use tokio::sync::{RwLock, oneshot};
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
@@ -25,6 +25,21 @@ pub struct Lease {
     pub lease_token: Uuid,
 }
 
+impl Lease {
+    /// Calls one of the task's routes under this lease.
+    pub async fn change(
+        self,
+        api: &Api,
+        method: Method,
+        action: &str,
+        mut body: Value,
+    ) -> Result<Value, Failure> {
+        body["lease_token"] = json!(self.lease_token);
+        let path = format!("/api/tasks/{}/{action}", self.task_id);
+        api.change(method, &path, &body).await
+    }
+}
+
 /// Why a command must end early.
 pub enum Interruption {
     /// The task was cancelled, timed out, waits for a budget or an approval, or was requeued.
@@ -35,7 +50,11 @@ pub enum Interruption {
 
 /// The leases of the running attempts. An attempt that was interrupted has no sender.
 #[derive(Clone, Default)]
-pub struct Leases(Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>);
+pub struct Leases {
+    running: Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>,
+    /// Shared by the heartbeats in flight.
+    beats: Arc<RwLock<()>>,
+}
 
 impl Leases {
     /// Extends the lease until [`Leases::remove`].
@@ -47,6 +66,16 @@ impl Leases {
 
     pub fn remove(&self, lease: Lease) {
         self.lock().remove(&lease);
+    }
+
+    /// Lets the lease expire in a second, which is how the database learns of a crash.
+    pub async fn expire(&self, api: &Api, lease: Lease) -> Result<Value, Failure> {
+        self.remove(lease);
+        // A heartbeat in flight would extend it again.
+        drop(self.beats.write().await);
+        lease
+            .change(api, Method::POST, "extend-lease", json!({"seconds": 1}))
+            .await
     }
 
     pub fn requeue_all(&self, reason: &str) {
@@ -77,6 +106,7 @@ impl Leases {
 
     /// Sends one heartbeat, and interrupts the attempts that must end.
     pub async fn beat(&self, api: &Api) -> Result<Value, Failure> {
+        let _in_flight = self.beats.read().await;
         let leases = self.all();
         let tokens: Vec<_> = leases.iter().map(|it| it.lease_token).collect();
         let runner = concat!("devart-runner/", env!("CARGO_PKG_VERSION"));
@@ -112,7 +142,7 @@ impl Leases {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Lease, Option<oneshot::Sender<Interruption>>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -2,12 +2,16 @@
 
 mod api;
 mod attempt;
+mod cleanup;
+mod crashes;
 mod directory;
 mod environment;
 mod identity;
+mod launch;
 mod leases;
 mod options;
 mod output;
+mod preset;
 mod process;
 mod program;
 mod worker;
@@ -27,5 +31,6 @@ pub async fn run(
     let mut program = program::Program::new(&options)?;
     let api = identity::connect(api_url, &options.capabilities, &program.name(), register).await?;
     program.choose_model(&api).await?;
+    program.check_tools(&api).await?;
     worker::run(api, program, options).await
 }

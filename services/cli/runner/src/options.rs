@@ -26,6 +26,12 @@ pub struct Options {
     /// Keep each task's directory after the command ends
     #[arg(long)]
     pub keep: bool,
+    /// Keep a task's directories until it ends, and continue a preset's session in the next attempt
+    #[arg(long)]
+    pub resume: bool,
+    /// Tool servers of the gateway to give the command, separated by commas
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    pub tools: Vec<String>,
     /// Also run tasks with untrusted input. The command is not sandboxed
     #[arg(long)]
     pub allow_untrusted: bool,

@@ -54,6 +54,22 @@ impl Tail {
     }
 }
 
+/// The end of a text, marked if it was cut, that takes about `limit` bytes at most as JSON.
+pub fn end_of(text: &str, limit: usize) -> String {
+    let mut size = 0;
+    for (index, character) in text.char_indices().rev() {
+        size += match character {
+            '"' | '\\' | '\n' | '\r' | '\t' => 2,
+            _ if character.is_ascii_control() => 6,
+            _ => character.len_utf8(),
+        };
+        if size > limit {
+            return format!("{CUT_MARK}{}", &text[index + character.len_utf8()..]);
+        }
+    }
+    text.to_owned()
+}
+
 /// Text that Postgres can store, without the task's tokens.
 fn readable(bytes: &[u8], secrets: &[String]) -> String {
     let text = String::from_utf8_lossy(bytes);

@@ -1,69 +1,26 @@
 //! The command that runs for each task: the user's own, or a preset's.
 
-use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf, absolute};
 
 use anyhow::{Context, Result, bail, ensure};
-use serde::Deserialize;
+use devart_common::warn;
+use reqwest::Method;
+use serde_json::json;
 
 use crate::api::Api;
 use crate::environment::{self, Variables};
 use crate::options::Options;
-
-const PRESETS: [(&str, &str); 4] = [
-    ("aider", include_str!("../presets/aider.toml")),
-    ("claude", include_str!("../presets/claude.toml")),
-    ("codex", include_str!("../presets/codex.toml")),
-    ("opencode", include_str!("../presets/opencode.toml")),
-];
-
-/// What `${NAME}` may name in a preset. No secret is among them, because any user of the machine
-/// can read a command line, and no text of the task.
-const PLACEHOLDERS: [&str; 6] = [
-    "ANTHROPIC_BASE_URL",
-    "DEVART_MCP_URL",
-    "DEVART_MODEL",
-    "DEVART_STATE_DIR",
-    "DEVART_TASK_FILE",
-    "OPENAI_BASE_URL",
-];
-
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Preset {
-    command: Vec<String>,
-    #[serde(default)]
-    env: BTreeMap<String, String>,
-}
-
-impl Preset {
-    fn read(name: &str) -> Result<Self> {
-        let text = match PRESETS.iter().find(|(known, _)| *known == name) {
-            Some((_, text)) => (*text).to_owned(),
-            None => std::fs::read_to_string(name).with_context(|| {
-                let known = PRESETS.map(|(name, _)| name).join(", ");
-                format!("--preset {name} is none of {known}, and cannot be read as a UTF-8 file")
-            })?,
-        };
-        let preset: Self = toml::from_str(&text).with_context(|| format!("reading {name}"))?;
-        ensure!(!preset.command.is_empty(), "the command in {name} is empty");
-        Ok(preset)
-    }
-
-    fn needs_model(&self) -> bool {
-        let mut texts = self.command.iter().chain(self.env.values());
-        texts.any(|it| it.contains("${DEVART_MODEL}"))
-    }
-}
+use crate::preset::Preset;
 
 /// An executable with its arguments and environment.
 pub struct Program {
     pub executable: PathBuf,
-    preset: Preset,
-    arguments: Vec<String>,
-    passed: Variables,
-    model: Option<String>,
+    pub preset: Preset,
+    pub arguments: Vec<String>,
+    pub passed: Variables,
+    pub model: Option<String>,
+    pub tools: Vec<String>,
 }
 
 impl Program {
@@ -71,6 +28,12 @@ impl Program {
     pub fn new(options: &Options) -> Result<Self> {
         let preset = options.preset.as_deref().map(Preset::read).transpose()?;
         let mut preset = preset.unwrap_or_default();
+        if let Some(name) = &options.preset {
+            ensure!(
+                options.tools.is_empty() || preset.tools.is_some(),
+                "--tools: the preset {name} does not support tool servers"
+            );
+        }
         let mut arguments = options.command.clone();
         let executable = match preset.command.is_empty() {
             true => arguments.remove(0),
@@ -82,6 +45,11 @@ impl Program {
             arguments: arguments.into_iter().map(absolute_if_file).collect(),
             passed: environment::passed(&options.variables)?,
             model: options.model.clone().filter(|it| !it.is_empty()),
+            tools: options
+                .tools
+                .iter()
+                .map(|it| it.trim().to_owned())
+                .collect(),
         })
     }
 
@@ -97,58 +65,74 @@ impl Program {
         }
     }
 
-    /// Whether the command cannot work without the gateway.
-    pub fn needs_gateway(&self) -> bool {
-        self.preset.needs_model()
+    /// Identifies the runners that can continue this one's directories.
+    pub fn owner(&self, api: &Api) -> String {
+        format!("{} {} {:?}", api.url, self.name(), self.arguments)
     }
 
-    /// Checks the model that a preset will ask for, or takes the only one.
+    /// Whether the command cannot work without the gateway.
+    pub fn needs_gateway(&self) -> bool {
+        self.preset.uses("DEVART_MODEL") || !self.tools.is_empty()
+    }
+
+    /// Checks the model that the command will ask for. A preset defaults to the only one.
     pub async fn choose_model(&mut self, api: &Api) -> Result<()> {
-        if !self.preset.needs_model() {
-            return Ok(());
+        if self.preset.uses("DEVART_MODEL") {
+            self.model = Some(self.find_model(api).await?);
+        } else if self.model.is_some()
+            && let Err(error) = self.find_model(api).await
+        {
+            // The user's own command may use the name for something else.
+            warn!("--model: {error:#}");
         }
-        let address = api.get("/api/gateway").await?;
-        let url = address["url"].as_str();
-        let url = url.context("the preset needs the model gateway; set GATEWAY_URL for the API")?;
-        let listed = api.gateway(url)?.get("/v1/models").await;
+        Ok(())
+    }
+
+    async fn find_model(&self, api: &Api) -> Result<String> {
+        let listed = gateway(api).await?.get("/v1/models").await;
         let listed = listed.context("listing the gateway's models")?;
         let models = listed["data"].as_array().into_iter().flatten();
         let names: Vec<_> = models.filter_map(|it| it["id"].as_str()).collect();
         let list = names.join(", ");
         match (&self.model, names.as_slice()) {
             (_, []) => bail!("the gateway has no model; add one with `devart model add`"),
-            (None, [only]) => self.model = Some((*only).to_owned()),
+            (None, [only]) => Ok((*only).to_owned()),
             (None, _) => bail!("choose a model with --model: {list}"),
-            (Some(model), _) => ensure!(
-                names.contains(&model.as_str()),
-                "the gateway has no model {model}; it has {list}"
-            ),
+            (Some(model), _) if names.contains(&model.as_str()) => Ok(model.clone()),
+            (Some(model), _) => bail!("the gateway has no model {model}; it has {list}"),
+        }
+    }
+
+    /// Coding agents go on without a server that they cannot find, so a typo must stop the runner.
+    pub async fn check_tools(&self, api: &Api) -> Result<()> {
+        let ping = json!({"jsonrpc": "2.0", "id": 1, "method": "ping"});
+        for name in &self.tools {
+            let is_allowed = |it: char| it.is_ascii_alphanumeric() || it == '-' || it == '_';
+            ensure!(
+                !name.is_empty() && name.chars().all(is_allowed),
+                "--tools: {name:?} is not a server name; use letters, digits, - and _"
+            );
+            ensure!(
+                name != "devart",
+                "--tools: the name devart is reserved for the API's MCP server"
+            );
+            let (gateway, path) = (gateway(api).await?, format!("/mcp/{name}"));
+            match gateway.send(Method::POST, &path, Some(&ping), None).await {
+                Err(failure) if failure.status == Some(404) => {
+                    bail!("--tools: the gateway has no tool server {name}; see `devart tool list`")
+                }
+                Err(failure) if failure.status.is_none() => bail!("--tools: {failure}"),
+                _ => (),
+            }
         }
         Ok(())
     }
+}
 
-    /// The arguments and the whole environment for a task with these variables.
-    pub fn invocation(&self, mut of_task: Variables) -> (Vec<String>, Variables) {
-        of_task.extend(self.model.clone().map(|it| ("DEVART_MODEL".to_owned(), it)));
-        let expand = |text: &String| {
-            PLACEHOLDERS.iter().fold(text.clone(), |text, name| {
-                let value = of_task.get(*name).map_or("", String::as_str);
-                text.replace(&format!("${{{name}}}"), value)
-            })
-        };
-        let of_preset = self.preset.command.iter().map(expand);
-        let arguments = of_preset.chain(self.arguments.clone()).collect();
-        let mut variables = environment::inherited();
-        variables.extend(
-            self.preset
-                .env
-                .iter()
-                .map(|(name, it)| (name.clone(), expand(it))),
-        );
-        variables.extend(self.passed.clone());
-        variables.extend(of_task);
-        (arguments, variables)
-    }
+async fn gateway(api: &Api) -> Result<Api> {
+    let address = api.get("/api/gateway").await?;
+    let url = address["url"].as_str();
+    api.gateway(url.context("no gateway is configured; set GATEWAY_URL for the API")?)
 }
 
 fn find(executable: &str) -> Result<PathBuf> {
@@ -178,22 +162,4 @@ fn absolute_if_file(argument: String) -> String {
     let path = absolute(&argument).ok().filter(|_| is_file);
     path.and_then(|it| it.to_str().map(str::to_owned))
         .unwrap_or(argument)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{PRESETS, Preset};
-
-    #[test]
-    fn every_preset_asks_for_the_chosen_model_and_keeps_permission_checks() -> anyhow::Result<()> {
-        for (name, _) in PRESETS {
-            let preset = Preset::read(name)?;
-            assert!(preset.needs_model(), "{name}");
-            let command = preset.command.join(" ").to_lowercase();
-            for bypass in ["danger", "bypass", "yolo", "--yes"] {
-                assert!(!command.contains(bypass), "{name}: {bypass}");
-            }
-        }
-        Ok(())
-    }
 }

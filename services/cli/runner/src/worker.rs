@@ -15,6 +15,8 @@ use uuid::Uuid;
 
 use crate::api::Api;
 use crate::attempt::Attempt;
+use crate::cleanup;
+use crate::crashes::Crashes;
 use crate::leases::{Lease, Leases};
 use crate::options::Options;
 use crate::program::Program;
@@ -26,6 +28,7 @@ struct Worker {
     program: Program,
     options: Options,
     leases: Leases,
+    crashes: Crashes,
     slots: Arc<Semaphore>,
 }
 
@@ -37,6 +40,7 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
         program,
         options,
         leases: Leases::default(),
+        crashes: Crashes::default(),
         slots: Arc::new(Semaphore::new(concurrency.into())),
     });
     let (drain, mut draining) = watch::channel(false);
@@ -47,6 +51,10 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
             say!("The agent is deactivated. Exiting when the running tasks have finished.");
         }
     }));
+    if worker.options.resume && !worker.options.keep {
+        let owner = worker.program.owner(&worker.api);
+        background.spawn(cleanup::run(worker.api.clone(), owner));
+    }
     let outcome = tokio::select! {
         outcome = claim_tasks(&worker) => outcome,
         _ = draining.wait_for(|it| *it) => Ok(()),
@@ -90,6 +98,7 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
                 program: &worker.program,
                 options: &worker.options,
                 leases: &worker.leases,
+                crashes: &worker.crashes,
                 lease,
                 task,
             };

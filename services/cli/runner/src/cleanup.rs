@@ -1,0 +1,37 @@
+//! Removes the directories that `--resume` has kept, once their tasks have ended.
+
+use std::time::Duration;
+
+use reqwest::Method;
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::api::Api;
+use crate::directory;
+
+const INTERVAL: Duration = Duration::from_secs(600);
+/// In the refusal of a lease: the task has ended, or its session here has been superseded.
+const ENDED: [&str; 5] = ["DONE", "FAILED", "CANCELLED", "SKIPPED", "another agent"];
+
+/// Finds the tasks that ended while they did not run here, for as long as it is polled.
+pub async fn run(api: Api, owner: String) {
+    loop {
+        for task_id in directory::tasks_of(&owner) {
+            remove_if_ended(&api, task_id).await;
+        }
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// An agent cannot read a task that it no longer holds, but a refused lease names its status.
+pub async fn remove_if_ended(api: &Api, task_id: Uuid) {
+    let path = format!("/api/tasks/{task_id}/extend-lease");
+    let body = json!({"lease_token": Uuid::nil()});
+    if let Err(failure) = api.send(Method::POST, &path, Some(&body), None).await {
+        let detail = failure.to_string();
+        let has_ended = failure.is_lease_lost() && ENDED.iter().any(|it| detail.contains(*it));
+        if has_ended || failure.code == "not_found" {
+            directory::remove(task_id);
+        }
+    }
+}
