@@ -19,8 +19,7 @@ use crate::program::Program;
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
 /// The task follows it, because the program may have been ended before it saved the first prompt.
 const CONTINUE: &str = "You were interrupted. Continue the task below, and do not repeat finished \
-    work. If a tool call was waiting for approval or has no result, repeat it with exactly the same \
-    arguments.\n\n";
+    work. If a tool call was waiting for approval, repeat it with exactly the same arguments.\n\n";
 
 /// A command that is ready to start.
 pub struct Launch {

@@ -98,7 +98,7 @@ impl Program {
             (_, []) => bail!("the gateway has no model; add one with `devart model add`"),
             (None, [only]) => Ok((*only).to_owned()),
             (None, _) => bail!("choose a model with --model: {list}"),
-            (Some(model), _) if names.contains(&model.as_str()) => Ok(model.clone()),
+            (Some(model), _) if names.iter().any(|it| serves(it, model)) => Ok(model.clone()),
             (Some(model), _) => bail!("the gateway has no model {model}; it has {list}"),
         }
     }
@@ -126,6 +126,14 @@ impl Program {
             }
         }
         Ok(())
+    }
+}
+
+/// A listed name can be a pattern such as `claude-*`.
+fn serves(listed: &str, model: &str) -> bool {
+    match listed.split_once('*') {
+        Some((start, end)) => model.starts_with(start) && model.ends_with(end),
+        None => listed == model,
     }
 }
 
