@@ -28,7 +28,13 @@ async fn follow_with_gateway(guide: &str) -> Result<(String, u64)> {
     let gateway = Gateway::start(&db, &provider.url).await?;
     let variables = [("GATEWAY_URL", gateway.url.as_str())];
     let api = Api::start_with(&db.authenticator_url(), &variables).await?;
-    let before = format!("export GATEWAY_URL={} {LOGIN}", gateway.url);
+    // In a clone, the CLI signs its own token.
+    let admin = db.person("admin").await?;
+    let token = admin.token().expect("a user has a token");
+    let before = format!(
+        "export GATEWAY_URL={} DEVART_TOKEN={token} {LOGIN}",
+        gateway.url
+    );
     let printed = follow_with(&db, &api, guide, &before).await?;
     Ok((printed, provider.served().calls))
 }
@@ -37,12 +43,18 @@ async fn follow_with_gateway(guide: &str) -> Result<(String, u64)> {
 async fn first_agent() -> Result<()> {
     let guide = include_str!("../../docs/guides/first-agent.md");
     let (printed, calls) = follow_with_gateway(guide).await?;
-    assert_printed(
-        &printed,
-        &["This is a mock reply", "the agent crashed", "2 | t "],
-    );
-    assert_eq!(printed.matches("looking it up").count(), 1, "{printed}");
-    assert_eq!(calls, 2, "one call for each task: {printed}");
+    assert_printed(&printed, &["the agent crashed", "DONE", "3 | t "]);
+    assert_eq!(printed.matches("looking up").count(), 1, "{printed}");
+    assert_eq!(printed.matches("emailing").count(), 1, "{printed}");
+    assert_eq!(calls, 3, "one call for each turn: {printed}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn tools() -> Result<()> {
+    let (printed, calls) = follow_with_gateway(include_str!("../../docs/guides/tools.md")).await?;
+    assert_eq!(printed.matches("refunding").count(), 2, "{printed}");
+    assert_eq!(calls, 3, "one call for each turn: {printed}");
     Ok(())
 }
 

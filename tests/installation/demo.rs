@@ -46,6 +46,9 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
         let told = clone.must("devart demo")?;
         let mut rest = told.as_str();
         let mut expected = vec![
+            "a supervisor approves send_email",
+            "dies after it sent an email",
+            "no second email, 3 model calls paid, 2 replayed",
             "GitHub delivers pull_request.opened",
             "task appears: CRITICAL \"Code Review",
             "dies during the summary task, after paying 0.0025",

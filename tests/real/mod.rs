@@ -3,6 +3,7 @@
 mod coding_agents;
 mod deploy;
 mod deployment;
+mod frameworks;
 mod gateway;
 mod llama;
 mod mcp;

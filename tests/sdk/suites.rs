@@ -82,6 +82,8 @@ suites! {
         "sdk" ["tests/test_service_names.py", "tests/test_step_order.py"]
     the_sdk_calls_models_through_the_gateway:
         "sdk" ["tests/test_gateway.py"]
+    the_sdk_records_and_replays_tool_calls:
+        "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
     the_sdk_writes_task_logs:
         "sdk" ["tests/test_task_logs.py"]
     the_sdk_hears_of_stops:

@@ -30,6 +30,7 @@ mod run;
 mod sandbox;
 mod services;
 mod steps;
+mod tools;
 mod workflow;
 
 use std::fs::File;
@@ -53,6 +54,8 @@ pub async fn run(layout: &Layout) -> Result<()> {
     let admin = Api::new(installation.get("API_URL")?, &admin)?;
     let supervisor = admin.with_token(&token::make(layout, Role::Supervisor, 1).await?);
     knowledge::import(layout, &installation).await?;
+    say!("");
+    tools::run(layout, &admin, &supervisor).await?;
     say!("");
     review::run(layout, &admin, &supervisor).await?;
     say!("");

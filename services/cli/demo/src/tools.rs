@@ -1,0 +1,112 @@
+//! An agent with tools asks before it sends an email, and is killed after sending it. Another agent
+//! finishes the task without sending or paying again.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use devart_common::layout::Layout;
+use devart_operator::api::{Api, text};
+use serde_json::{Value, json};
+
+use super::agent::ExampleAgent;
+use super::kept_answer::KeptAnswer;
+use super::registered;
+use super::steps::Steps;
+
+/// The example's folder, and its capability.
+const EXAMPLE: &str = "support";
+/// The example logs this for each email.
+const SENT: &str = "sent an email";
+const TIMEOUT: Duration = Duration::from_secs(90);
+
+/// The mock model makes these calls.
+const SCRIPT: &str = r#"call send_email {"to": "ada@example.org", "text": "It has shipped."}
+call close_ticket {"ticket": 7}"#;
+
+/// Runs the scene once, and prints each step.
+pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
+    let steps = &Steps::begin("Tools: an agent asks before it sends an email, and is then killed.");
+    let task = json!({
+        "title": "Tell Ada that her order has shipped",
+        "description": SCRIPT,
+        "required_capabilities": [EXAMPLE],
+    });
+    let task_id = text(&admin.post("/api/tasks", &task).await?, "id")?;
+
+    // The agent blocks once its first tool call, the email, is recorded.
+    let proxy = KeptAnswer::of(&admin.url, "/finish").await?;
+    let agent = registered::register(admin, "demo-unlucky-support", EXAMPLE, steps).await?;
+    let environment = [("DEVART_API_URL", proxy.url.as_str())];
+    let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &environment)?;
+    approve(supervisor, &task_id, &mut process, steps).await?;
+    wait_for(&mut process, async || {
+        Ok(proxy.is_waited_for().then_some(()))
+    })
+    .await?;
+    let sent = process.said_of(SENT).context("the agent sent no email")?;
+    process.kill().await?;
+    steps.headline(&format!("kill -9: the agent dies after it {sent}"));
+    // This requeues the task without waiting for its lease to expire.
+    let path = format!("/api/agents/{}/activation", agent.id);
+    admin.put(&path, &json!({"active": false})).await?;
+
+    let agent = registered::register(admin, "demo-support", EXAMPLE, steps).await?;
+    let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[])?;
+    let finished = finish(admin, &task_id, &mut process, steps).await;
+    process.stop().await;
+    finished
+}
+
+async fn approve(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Steps) -> Result<()> {
+    let approval = wait_for(agent, async || {
+        let pending = items(api, "/api/approvals?status=PENDING&limit=200").await?;
+        Ok(pending.into_iter().find(|it| it["subject_id"] == task_id))
+    })
+    .await?;
+    let path = format!("/api/approvals/{}/decision", text(&approval, "id")?);
+    api.post(&path, &json!({"decision": "approve"})).await?;
+    let action = text(&approval, "action")?;
+    steps.headline(&format!("a supervisor approves {action}"));
+    Ok(())
+}
+
+async fn finish(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Steps) -> Result<()> {
+    let path = format!("/api/tasks/{task_id}");
+    wait_for(agent, async || {
+        Ok((api.get(&path).await?["status"] == "DONE").then_some(()))
+    })
+    .await?;
+    ensure!(agent.said_of(SENT).is_none(), "the email was sent twice");
+    let calls = items(api, &format!("/api/model-calls?task_id={task_id}")).await?;
+    let replayed = calls.iter().filter(|it| it["replayed"] == true).count();
+    let paid = calls.len() - replayed;
+    steps.headline(&format!(
+        "another agent finishes: no second email, {paid} model calls paid, {replayed} replayed"
+    ));
+    Ok(())
+}
+
+async fn items(api: &Api, path: &str) -> Result<Vec<Value>> {
+    let page = api.get(path).await?;
+    let items = page["items"].as_array().cloned();
+    items.with_context(|| format!("{path} returned no items"))
+}
+
+async fn wait_for<T>(
+    agent: &mut ExampleAgent,
+    ready: impl AsyncFn() -> Result<Option<T>>,
+) -> Result<T> {
+    let started = Instant::now();
+    loop {
+        if let Some(found) = ready().await? {
+            return Ok(found);
+        }
+        agent.must_live()?;
+        ensure!(
+            started.elapsed() < TIMEOUT,
+            "the task made no progress in {TIMEOUT:?}\n{}",
+            agent.said()
+        );
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}

@@ -1,0 +1,30 @@
+//! Agents with tools in five frameworks, and the examples of the frameworks guide.
+
+use anyhow::Result;
+
+use crate::sdk::frameworks::passes;
+
+#[tokio::test]
+async fn openai_agents_pays_once_and_acts_once() -> Result<()> {
+    passes("openai_agents").await
+}
+
+#[tokio::test]
+async fn pydantic_ai_pays_once_and_acts_once() -> Result<()> {
+    passes("pydantic_ai").await
+}
+
+#[tokio::test]
+async fn langchain_pays_once_and_acts_once() -> Result<()> {
+    passes("langchain").await
+}
+
+#[tokio::test]
+async fn smolagents_pays_once_and_acts_once() -> Result<()> {
+    passes("smolagents").await
+}
+
+#[tokio::test]
+async fn vercel_ai_pays_once_and_acts_once() -> Result<()> {
+    passes("vercel_ai").await
+}
