@@ -4,6 +4,7 @@ mod aider;
 mod coding_agents;
 mod deploy;
 mod deployment;
+mod frameworks;
 mod gateway;
 mod llama;
 mod mcp;
