@@ -51,6 +51,7 @@ files! {
     failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
     the_console_works_below_a_path: "base_path.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
+    tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
@@ -84,6 +85,15 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
         "calls.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
+        "tools.test.mjs" => {
+            let folder = browser::folder().display().to_string();
+            let servers = format!("{folder}/tool_servers.json");
+            let variables = [
+                ("GATEWAY_MCP_CONFIG", servers.as_str()),
+                ("FOLDER", folder.as_str()),
+            ];
+            Some(Gateway::start_with(&db, &provider.url, &variables).await?)
+        }
         _ => None,
     };
     // Other files only need the Models page to show its snippets.

@@ -1,0 +1,202 @@
+// With a real gateway in front of the mock provider and the servers of tool_servers.json.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { API_URL, ask, inspect, signedIn, sql, until } from "./surroundings.mjs";
+
+const { GATEWAY_URL } = process.env;
+
+const agent = JSON.parse(sql("select devart.register_agent('support')"));
+sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4)");
+const page = await signedIn("admin", "/tools");
+const timeline = page.getByRole("list", { name: "Task timeline" });
+
+async function post(url, key, body) {
+  const headers = {
+    authorization: `Bearer ${key}`,
+    "content-type": "application/json",
+    accept: "application/json, text/event-stream",
+  };
+  const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  assert.ok(response.ok, text);
+  return text;
+}
+
+/** Claims the next task, and returns what an agent can do with it. */
+function claim() {
+  const [id, lease_token, key] = sql(`select task_id, lease_token, devart.gateway_token(task_id, lease_token)
+    from devart.claim_next_task('${agent.id}', lease_seconds => 600)`).split("|");
+  const send = (path, body) => post(`${API_URL}/api/tasks/${id}/${path}`, agent.api_key, { lease_token, ...body });
+  return {
+    model: (content, model = "smart") =>
+      post(`${GATEWAY_URL}/v1/chat/completions`, key, { model, messages: [{ role: "user", content }] }),
+    server: (params) => post(`${GATEWAY_URL}/mcp/clock`, key, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
+    /** Without a result, the call stays unfinished. Returns the verdict. */
+    async tool(call, result) {
+      const { verdict, call_id } = JSON.parse(await send("tool-calls", { occurrence: 1, ...call }));
+      if (verdict === "run" && result) await send(`tool-calls/${call_id}/finish`, { result: JSON.stringify(result) });
+      return verdict;
+    },
+    complete: (result) => send("complete", { result }),
+    release: () => send("release", {}),
+  };
+}
+
+async function decide(name) {
+  await page.getByRole("button", { name, exact: true }).and(page.locator(":not([aria-disabled])")).click();
+}
+
+function isQueued(task) {
+  return until("the task is queued", () => sql(`select status from devart.tasks where id = '${task}'`) === "TODO");
+}
+
+test("servers and their tools are listed, and an admin sets and deletes a rule", async () => {
+  const servers = page.getByRole("table", { name: "Tool servers" });
+  await servers.getByRole("row", { name: "broken" }).getByText("Failing").waitFor();
+  await servers.getByText(sql("select last_error from devart.tool_servers where name = 'broken'")).waitFor();
+  const tool = page.getByRole("row", { name: "clock/convert_time" });
+  await tool.getByText("Allow", { exact: true }).waitFor();
+
+  await tool.getByRole("button", { name: "Set rule" }).click();
+  const form = page.getByRole("dialog", { name: "Set rule" });
+  assert.equal(await form.getByLabel("Pattern").inputValue(), "clock/convert_time");
+  await form.getByLabel("Pattern").fill("convert_*");
+  await form.getByRole("button", { name: "Set rule" }).click();
+  await form.getByText("must have the form SERVER/TOOL").waitFor();
+  await form.getByLabel("Pattern").fill("clock/convert_*");
+  await form.getByRole("combobox", { name: "Action" }).click();
+  await page.getByRole("option", { name: "Deny" }).click();
+  await form.getByRole("button", { name: "Set rule" }).click();
+  await tool.getByText("Deny", { exact: true }).waitFor();
+  await inspect(page, "tools-rule");
+
+  const supervisor = await signedIn("supervisor", "/tools");
+  await supervisor.getByRole("table", { name: "Rules" }).waitFor();
+  assert.equal(await supervisor.getByRole("button", { name: "rule" }).count(), 0);
+  await supervisor.close();
+
+  await page.getByRole("button", { name: "Delete rule" }).click();
+  await tool.getByText("Allow", { exact: true }).waitFor();
+  await servers.getByRole("link", { name: "clock" }).click();
+  await page.getByRole("complementary").getByRole("heading", { name: "mcp:clock" }).waitFor();
+});
+
+test("a tool call is approved with its exact arguments, and the timeline reads as a conversation", async () => {
+  const task = sql("select id from devart.create_task('Refund the order')");
+  const lookUp = { tool: "look_up", arguments: '{"order":"A-17"}' };
+  const email = {
+    tool: "send_email",
+    arguments: '{"order":9007199254740993,"text":"Dear <b>Ann</b>,\\nwe refunded it.","to":"ann\u202e@example.org"}',
+    approval: true,
+  };
+  const first = claim();
+  await first.model("Refund A-17");
+  await first.tool(lookUp, `<i>Shipped</i> ${"and delayed ".repeat(400)}until Friday`);
+  await first.model("It is 10:00");
+  assert.equal(await first.tool(email), "waiting");
+
+  await page.goto("/inbox");
+  const fields = page.getByRole("group", { name: "Arguments" });
+  await fields.waitFor();
+  assert.deepEqual(await fields.getByRole("term").locator("code").allInnerTexts(), ["order", "text", "to"]);
+  assert.deepEqual(await fields.locator("pre").allInnerTexts(), [
+    "9007199254740993",
+    "Dear <b>Ann</b>,\nwe refunded it.",
+    "annU+202E@example.org",
+  ]);
+  await inspect(page, "inbox-tool-call");
+  await decide("Approve");
+  await isQueued(task);
+
+  const second = claim();
+  await second.model("Refund A-17");
+  assert.equal(await second.tool(lookUp), "replay");
+  await second.model("It is 10:05");
+  assert.equal(await second.tool(email, { sent: true }), "run");
+  await second.server({ name: "get_current_time", arguments: { timezone: "Europe/Oslo" } });
+  await second.complete("Refunded in full");
+
+  await page.goto(`/tasks/${task}`);
+  await page.getByRole("tabpanel", { name: "Timeline" }).getByText("Refunded in full").waitFor();
+  await timeline.getByText("Attempt 2 paid again from call 2: message 1 changed.").waitFor();
+  await timeline.getByText('"datetime"').waitFor();
+  const rows = await timeline.getByRole("listitem").allInnerTexts();
+  assert.deepEqual(rows.map((row) => row.split("\n")[0]), [
+    ...["To do", "Attempt 1", "Call to smart", "look_up", "Call to smart", "send_email", "Approval of send_email"],
+    ...["To do", "Attempt 2", "Replay of smart", "Replay of look_up", "Call to smart", "send_email"],
+    "clock/get_current_time",
+  ]);
+  assert.match(rows[3], /A-17.*<i>Shipped<\/i>/s);
+  assert.match(rows[12], /Approved.*"sent":true/s);
+  await inspect(page, "task-tool-calls");
+  // The list has only the beginning of a long result.
+  await timeline.getByRole("button", { name: "Replay of look_up" }).click();
+  await timeline.getByText("until Friday").waitFor();
+});
+
+test("a long call cannot be approved before it is shown, and becomes a standing approval", async () => {
+  const task = sql("select id from devart.create_task('Publish the report')");
+  const publish = (text) => ({ tool: "publish", arguments: JSON.stringify({ text, to: "everyone" }), approval: true });
+  assert.equal(await claim().tool(publish("word ".repeat(60_000))), "waiting");
+
+  const held = new Promise((resolve) => void page.route("**/api/tool-calls/*", resolve, { times: 1 }));
+  await page.goto("/inbox");
+  const request = await held;
+  assert.equal(await page.getByRole("button", { name: "Approve", exact: true }).getAttribute("aria-disabled"), "true");
+  await request.continue();
+  await page.getByRole("group", { name: "Arguments" }).getByText("everyone").waitFor();
+
+  await page.getByRole("button", { name: "Request a standing approval" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Request approval" }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.equal(sql("select pattern, agent_id from devart.approval_grants"), `publish **|${agent.id}`);
+  await decide("Approve");
+  await isQueued(task);
+
+  const colleague = await signedIn("supervisor");
+  const grant = sql("select id from devart.approvals where subject = 'grant'");
+  assert.equal((await ask(colleague, "POST", `/api/approvals/${grant}/decision`, { decision: "approve" })).status, 200);
+  await colleague.close();
+  const next = claim();
+  assert.equal(await next.tool(publish("Another text"), "published"), "run");
+  await next.complete({});
+});
+
+test("a call whose outcome is unknown shows its arguments, and is marked as done", async () => {
+  const task = sql("select id from devart.create_task('Pay the invoice')");
+  const pay = { tool: "pay", arguments: '{"invoice":"R-204"}', effect: "once" };
+  const first = claim();
+  await first.tool(pay);
+  await first.release();
+  assert.equal(await claim().tool(pay), "waiting");
+
+  await page.goto("/inbox");
+  await page.getByRole("group", { name: "Arguments" }).getByText("R-204").waitFor();
+  await inspect(page, "inbox-unknown-outcome");
+  await decide("Mark call as done");
+  await isQueued(task);
+  const last = claim();
+  assert.equal(await last.tool(pay), "replay");
+  await last.complete({});
+});
+
+test("an approver changes the amount of a budget request", async () => {
+  sql("select devart.add_model('dear', 'mock', input_price => 100, output_price => 400, budget_usd => 0.001)");
+  const task = sql("select id from devart.create_task('Write the summary')");
+  await assert.rejects(claim().model("Hello", "dear"), /budget/);
+
+  await page.goto("/inbox");
+  await decide("Change amount");
+  const amount = page.getByRole("spinbutton", { name: "Amount to approve" });
+  const requested = sql(`select detail ->> 'needed_usd' from devart.approvals where subject_id = '${task}'`);
+  assert.equal(Number(await amount.inputValue()), Number(requested));
+  await inspect(page, "inbox-budget-amount");
+  await amount.fill("0.000001");
+  await decide("Raise budget");
+  await page.getByText("must be at least").first().waitFor();
+  await amount.fill("50");
+  await decide("Raise budget");
+  await isQueued(task);
+  assert.equal(Number(sql("select budget_usd from devart.service_registry where name = 'dear'")), 50);
+});
