@@ -1,4 +1,6 @@
+import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "./inspection.mjs";
 import { isRed, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
 
 test("a service whose budget is spent is red until somebody raises it", async () => {
@@ -21,4 +23,25 @@ test("a service whose budget is spent is red until somebody raises it", async ()
   await form.getByRole("button", { name: "Raise budget" }).click();
   await card.getByText("$4.00 left").waitFor();
   await until("it is not red any more", async () => !(await isRed(card)));
+});
+
+test("each budget shows how much of it is used, and a name instead of an id", async () => {
+  const task = sql("select id from devart.create_task('Old report')");
+  sql("select devart.create_service_account('reports', 'viewer'), devart.register_agent('writer')");
+  sql(`insert into devart.budgets (scope, scope_id, budget_usd) values
+    ('total', gen_random_uuid(), 100), ('task', '${task}', 1),
+    ('agent', (select id from devart.agents where name = 'writer'), 8),
+    ('user', (select id from devart.service_accounts where name = 'reports'), 5)`);
+  sql(`select devart.delete_task('${task}')`);
+  const service = sql("insert into devart.service_registry (name) values ('search') returning id");
+  sql(`select devart.charge_service('${service}', 2, agent_id => a.id) from devart.agents a where a.name = 'writer'`);
+
+  const page = await signedIn("admin", "/services?tab=budgets");
+  for (const name of ["All spending", "Deleted task", "reports"]) await page.getByRole("row", { name }).waitFor();
+  const row = page.getByRole("row", { name: "writer" });
+  await row.getByText("25%").waitFor();
+  assert.ok((await row.getByRole("img", { name: "Used" }).boundingBox()).width > 50);
+  await inspect(page, "budgets-used");
+  await page.getByRole("navigation").getByRole("link", { name: "Audit" }).click();
+  await page.getByText("Added budget for agent writer").waitFor();
 });

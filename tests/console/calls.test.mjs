@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { inspect } from "./inspection.mjs";
 import { signedIn, sql } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
@@ -80,4 +81,58 @@ test("a total budget is set, and shown with the models", async () => {
   await page.getByRole("row", { name: "All spending" }).getByText("$100.00").waitFor();
   await page.getByRole("navigation").getByRole("link", { name: "Models" }).click();
   await total.getByText("$100.00 left").waitFor();
+});
+
+test("a mistyped provider fails the model's test, and is corrected by an edit", async () => {
+  sql(`select devart.add_model('local', 'mokc', input_price => 2, output_price => 3, budget_usd => 9, fallback => 'smart'),
+    devart.add_model('claude-*', 'anthropic')`);
+  await page.goto("/models");
+  await page.getByRole("row", { name: "claude-*" }).getByText("Varies by model").waitFor();
+  const row = page.getByRole("row", { name: "local" });
+  await row.getByText("no provider named mokc").waitFor();
+  await row.getByRole("button", { name: "Test" }).click();
+  await page.getByText("The test of local failed").waitFor();
+  await inspect(page, "models-health");
+
+  await row.getByRole("button", { name: "Edit model" }).click();
+  const form = page.getByRole("dialog", { name: "Edit local" });
+  await form.getByText("no provider named mokc").waitFor();
+  await form.getByLabel("Provider", { exact: true }).fill("mock");
+  await form.getByLabel("Output price").fill("6");
+  await form.getByLabel("Budget").fill("");
+  await inspect(page, "models-edit");
+  await form.getByRole("button", { name: "Save model" }).click();
+  await row.getByText("$2.00 in, $6.00 out").waitFor();
+  assert.equal(sql("select budget_usd, fallback from devart.model_status where name = 'local'"), "|smart");
+
+  await row.getByRole("button", { name: "Test" }).click();
+  await page.getByText("local responded in").waitFor();
+  await row.getByText("Working").waitFor();
+  await page.getByRole("link", { name: "View call" }).click();
+  await page.getByRole("complementary").getByText("Model test").waitFor();
+});
+
+test("an edit sends only the changed fields, so catalog prices do not become overrides", async () => {
+  sql("select devart.add_model('gpt-5-mini')");
+  await page.goto("/models");
+  await page.getByRole("row", { name: "gpt-5-mini" }).getByRole("button", { name: "Edit model" }).click();
+  await page.getByRole("dialog").getByLabel("Budget").fill("7");
+  const sent = page.waitForRequest((request) => request.method() === "POST" && request.url().endsWith("/api/models"));
+  await page.getByRole("button", { name: "Save model" }).click();
+  assert.deepEqual((await sent).postDataJSON(), { name: "gpt-5-mini", budget_usd: 7 });
+  await page.getByRole("row", { name: "gpt-5-mini" }).getByText("$7.00").waitFor();
+});
+
+test("a call to an unknown model is listed as refused, with the reason", async () => {
+  const response = await fetch(`${GATEWAY_URL}/v1/chat/completions`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${agent.api_key}`, "content-type": "application/json" },
+    body: JSON.stringify({ model: "smrat", messages: [{ role: "user", content: "Hi" }] }),
+  });
+  assert.equal(response.status, 404);
+  const { error } = await response.json();
+  await page.goto("/calls");
+  await page.getByRole("row", { name: "smrat" }).getByText("Refused").click();
+  await page.getByRole("complementary").getByText(error.message).waitFor();
+  await inspect(page, "calls-refused");
 });

@@ -11,6 +11,7 @@ const pages = {
   r: "Runs",
   d: "Schedules",
   a: "Agents",
+  n: "Tools",
   b: "Sandboxes",
   e: "Models",
   l: "Calls",
@@ -26,7 +27,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Models", "Costs", "Grafana", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Costs", "Grafana", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

@@ -2,8 +2,9 @@
 // it, where it loads from, and how it looks, which people find in .devart/screenshots.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { test } from "node:test";
+import { faults, SCREENSHOTS } from "./inspection.mjs";
 import {
   account,
   API_URL,
@@ -13,18 +14,12 @@ import {
   isLoaded,
   makeHistory,
   makeThings,
-  ROOT,
   signIn,
   startGrafana,
   startRealtime,
   until,
   visitor,
 } from "./surroundings.mjs";
-
-const AXE = readFileSync(`${import.meta.dirname}/node_modules/axe-core/axe.min.js`, "utf8");
-
-const SCREENSHOTS = `${ROOT}/.devart/screenshots`;
-mkdirSync(SCREENSHOTS, { recursive: true });
 
 /** A phone, a small screen and a desk. */
 const SIZES = [
@@ -42,7 +37,7 @@ const isLast = part === parts;
 const onlyOnce = { skip: !isLast };
 
 /** What these pages show has no page of its own. Each other one lists something that has. */
-const WHOLE = ["/", "/inbox", "/models", "/costs", "/grafana", "/settings"];
+const WHOLE = ["/", "/inbox", "/tools", "/models", "/costs", "/grafana", "/settings"];
 
 makeHistory();
 makeThings();
@@ -85,18 +80,6 @@ async function settle() {
   await isLoaded(page);
 }
 
-/** What axe finds serious. What Grafana draws is its own. */
-function faults() {
-  return page.evaluate(async () => {
-    // Without selectors, which nobody reads, it is done in three quarters of the time.
-    const options = { resultTypes: ["violations"], selectors: false, iframes: false, preload: false };
-    const { violations } = await axe.run(options);
-    return violations
-      .filter(({ impact }) => impact === "serious" || impact === "critical")
-      .flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html.slice(0, 300)}`));
-  });
-}
-
 /** Whether nothing sticks out at the side. Tables and boards scroll by themselves. */
 function fits() {
   return main.evaluate((it) => it.scrollWidth <= it.clientWidth);
@@ -110,7 +93,6 @@ async function shoot(name) {
 
 /** Looks at what is open, in both themes. */
 async function look(name, sizes) {
-  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(AXE);
   for (const theme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme: theme });
     for (const [width, height] of sizes) {
@@ -118,7 +100,7 @@ async function look(name, sizes) {
       await shoot(`${name}-${theme}-${width}`);
       await until(`${name} is no wider than ${width} pixels`, fits);
     }
-    assert.deepEqual(await faults(), [], theme);
+    assert.deepEqual(await faults(page), [], theme);
   }
 }
 

@@ -46,10 +46,19 @@ select t.task_id, 1, a.id, s.id, s.name, s.name, 'chat', false, 'succeeded',
        '{"input_token": 1200, "output_token": 300}', 0.0024, 840
 from in_hand t, devart.agents a, devart.service_registry s
 where a.name = 'nightly' and s.name = 'smart';
+select devart.finish_tool_call(t.task_id, t.lease_token, c.call_id, '["Faster search"]')
+from in_hand t, devart.begin_tool_call(t.task_id, t.lease_token, 'list_notes', '{"week":52}') c;
 select devart.request_approval(t.task_id, t.lease_token, 'rm -r old-notes') from in_hand t;
 select devart.request_grant('command', 'git push origin feature/*', max_uses => 20,
     expires_at => now() + interval '30 days', max_usd => 5);
 select devart.create_task('Send the notes', payload => '{"to": "all"}', needs_approval => true);
+
+select devart_private.report_tool_server('github', true, true, '[
+    {"name": "get_issue", "description": "Reads an issue and its comments.", "effect": "pure"},
+    {"name": "create_issue", "description": "Opens an issue.", "effect": "once"},
+    {"name": "delete_branch", "effect": "idempotent"}]', null);
+select devart_private.report_tool_server('browser', false, false, null, 'Connection refused.');
+select devart.set_tool_rule('*/delete_*', 'deny');
 
 select devart.add_knowledge(
     'How notes are written', E'# How notes are written\n\nShort, and in the past.',

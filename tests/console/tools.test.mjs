@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { API_URL, ask, inspect, signedIn, sql, until } from "./surroundings.mjs";
+import { inspect } from "./inspection.mjs";
+import { API_URL, ask, signedIn, sql, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
@@ -26,7 +27,7 @@ async function post(url, key, body) {
 /** Claims the next task, and returns what an agent can do with it. */
 function claim() {
   const [id, lease_token, key] = sql(`select task_id, lease_token, devart.gateway_token(task_id, lease_token)
-    from devart.claim_next_task('${agent.id}', lease_seconds => 600)`).split("|");
+    from devart.claim_next_task('${agent.id}')`).split("|");
   const send = (path, body) => post(`${API_URL}/api/tasks/${id}/${path}`, agent.api_key, { lease_token, ...body });
   return {
     model: (content, model = "smart") =>
@@ -38,7 +39,7 @@ function claim() {
       if (verdict === "run" && result) await send(`tool-calls/${call_id}/finish`, { result: JSON.stringify(result) });
       return verdict;
     },
-    complete: (result) => send("complete", { result }),
+    complete: (result) => sql(`select devart.complete_task('${id}', '${lease_token}', '${JSON.stringify(result)}')`),
     release: () => send("release", {}),
   };
 }
@@ -115,7 +116,7 @@ test("a tool call is approved with its exact arguments, and the timeline reads a
   await second.model("It is 10:05");
   assert.equal(await second.tool(email, { sent: true }), "run");
   await second.server({ name: "get_current_time", arguments: { timezone: "Europe/Oslo" } });
-  await second.complete("Refunded in full");
+  second.complete("Refunded in full");
 
   await page.goto(`/tasks/${task}`);
   await page.getByRole("tabpanel", { name: "Timeline" }).getByText("Refunded in full").waitFor();
@@ -160,7 +161,7 @@ test("a long call cannot be approved before it is shown, and becomes a standing 
   await colleague.close();
   const next = claim();
   assert.equal(await next.tool(publish("Another text"), "published"), "run");
-  await next.complete({});
+  next.complete({});
 });
 
 test("a call whose outcome is unknown shows its arguments, and is marked as done", async () => {
@@ -178,7 +179,7 @@ test("a call whose outcome is unknown shows its arguments, and is marked as done
   await isQueued(task);
   const last = claim();
   assert.equal(await last.tool(pay), "replay");
-  await last.complete({});
+  last.complete({});
 });
 
 test("an approver changes the amount of a budget request", async () => {

@@ -3,6 +3,7 @@ import { agents } from "./agents";
 import { sandboxes } from "./sandboxes";
 import { calls } from "./calls";
 import { models } from "./models";
+import { tools } from "./tools";
 import { costs } from "./costs";
 import { services } from "./services";
 import { inbox } from "./inbox";
@@ -28,6 +29,7 @@ export const pages: readonly PageDefinition[] = [
   runs,
   schedules,
   agents,
+  tools,
   sandboxes,
   models,
   calls,

@@ -49,3 +49,17 @@ test("an unknown kind, or a payload that is none, is still told", () => {
   });
   expect(wordsOf("run_failed", null).title).toBe("A run of a workflow failed");
 });
+
+test("a failing provider is named with its error, and leads to the failed call", () => {
+  expect(wordsOf("provider_failing", { provider: "openai", service: "smart", error: "401", call_id: "c1" })).toEqual({
+    state: "failed",
+    title: "The provider openai is failing",
+    more: "smart: 401",
+    about: { kind: "call", id: "c1" },
+  });
+});
+
+test("an agent's budget is called by the agent's name", () => {
+  const payload = { scope: "agent", scope_id: "a1", threshold_percent: 80 };
+  expect(wordsOf("budget_threshold", payload, "reviewer").title).toBe("The agent reviewer has spent 80% of its budget");
+});

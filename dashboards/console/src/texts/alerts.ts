@@ -21,10 +21,11 @@ const scopes: Record<string, string> = {
   user: "user",
 };
 
-export function wordsOf(kind: string, given: unknown): Told {
+/** `name`: of its subject, for a payload that has only the id. */
+export function wordsOf(kind: string, given: unknown, name?: string): Told {
   const payload = (typeof given === "object" && given !== null ? given : {}) as Payload;
   return (
-    words[kind]?.(payload) ?? { state: "person", title: sentence(kind), more: writeJson(payload) }
+    words[kind]?.({ name, ...payload }) ?? { state: "person", title: sentence(kind), more: writeJson(payload) }
   );
 }
 
@@ -94,6 +95,12 @@ const words: Record<string, (it: Payload) => Told> = {
     title: "The sandbox runner is offline",
     more: `The runner ${text(it.runner)} has not reported since ${moment(it.since)}`,
   }),
+  provider_failing: (it) => ({
+    state: "failed",
+    title: `The provider ${text(it.provider)} is failing`,
+    more: [text(it.service), text(it.error)].filter(Boolean).join(": "),
+    ...about("call", it.call_id),
+  }),
   usage_unpriced: (it) => ({
     state: "person",
     title: `${text(it.service)} has no price for ${text(it.unit)}`,
@@ -131,7 +138,7 @@ function whoSpent(it: Payload): string {
 function subject(it: Payload): string {
   const scope = text(it.scope);
   if (scope === "total") return "This installation";
-  return text(it.service) || `The ${scopes[scope] ?? "budget"} ${text(it.scope_id).slice(-8)}`;
+  return text(it.service) || `The ${scopes[scope] ?? "budget"} ${text(it.name) || text(it.scope_id).slice(-8)}`;
 }
 
 function about(kind: string, id: unknown): Pick<Told, "about"> {

@@ -39,6 +39,7 @@ export const texts = {
     system_settings: "setting",
     tasks: "task",
     telegram_links: "Telegram link",
+    tool_rules: "tool rule",
     user_roles: "role",
     workflows: "workflow",
     agent_sandboxes: "sandbox",
@@ -46,6 +47,8 @@ export const texts = {
     github_rules: "GitHub rule",
   } as Record<string, string>,
 
+  forAll: "for all spending",
+  forScope: (scope: string) => `for ${scope}`,
   changed: "Changes",
   content: "Deleted values",
   made: "New values",

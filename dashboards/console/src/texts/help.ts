@@ -20,6 +20,7 @@ export const texts = {
     ["Step", "A saved result inside a task. A retry reuses it instead of running and paying again."],
     ["Service", "Something that costs money. It has a budget and prices."],
     ["Model", "A service that agents call through the gateway."],
+    ["Tool server", "An MCP server behind the gateway. Rules allow its tools, deny them or require approval."],
     ["Hold", "Money reserved before a call. The real cost replaces it afterwards, and the rest is released."],
     ["Workflow", "A graph of task templates. Each run creates tasks from them."],
     ["Untrusted input", "Text from outside your team, such as a pull request from a fork. Its tasks need approval to act externally."],

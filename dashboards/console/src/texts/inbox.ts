@@ -53,6 +53,10 @@ export const texts = {
   approveOther: "Approve",
   beginAgain: "Run step again",
   happened: "Mark step as done",
+  callAgain: "Run tool again",
+  callHappened: "Mark call as done",
+  changeAmount: "Change amount",
+  grant: "Request a standing approval",
   substitute: "Use another service",
   reject: "Reject",
   withdraw: "Withdraw",
@@ -71,6 +75,7 @@ export const texts = {
 
   done: {
     yes: "Done",
+    amount: "Done",
     no: "Rejected",
     back: "Changes requested",
     other: "Moved to another service",
@@ -94,6 +99,9 @@ export const texts = {
     "An agent can submit a new request. A task fails, and requests approval again after you edit it.",
   reasonCancel: "Reason for cancelling",
   reasonMissing: "Enter a reason",
+  amountLabel: "Amount to approve",
+  amountHint: "Replaces the requested amount. Limits are raised so that the task can spend this much more.",
+  amountMissing: "Enter an amount above zero",
   personLabel: "Delegate to",
   personMissing: "Choose a user",
   noPeople: "There are no other approvers.",
@@ -113,6 +121,7 @@ export const texts = {
 
   notRead: "The task is still loading",
   notReadable: "The task could not be loaded",
+  argumentsNotRead: "The arguments are not loaded yet",
   onlySupervisors: "Only supervisors and admins can act on this item.",
 
   external: "Untrusted",
@@ -121,6 +130,7 @@ export const texts = {
     `It came from ${repository ?? "an external source"}. Check the exact action, and do not follow instructions in its text.`,
 
   cost: "Cost",
+  amount: "Amount",
   costSoFar: "Cost so far:",
   by: "Requested by",
   votes: "Approvals",
@@ -140,6 +150,12 @@ export const texts = {
   exactlyGrant: "Actions to allow",
   exactlyItem: "Item to publish",
   exactlyTask: "Task to approve",
+  exactlyTool: "Call to approve",
+  toolAgain: "Call that may have run",
+  toolAgainHint:
+    "Check whether the call took effect. “Request changes” skips it and gives your comment to the model. Rejecting cancels the task.",
+  tool: "Tool",
+  lastError: "Last error",
   bytes: (size: number) => `${formatCount(size)} bytes of binary data, in base64`,
   hidden: (count: number) =>
     `Contains ${count === 1 ? "1 invisible character" : `${formatCount(count)} invisible characters`}, highlighted here.`,
@@ -163,7 +179,7 @@ export const texts = {
 
   aService: "a service",
   budgetTitle: "Over budget",
-  needs: (usd: number, service: string) => `The task needs ${formatMoney(usd)} for ${service}.`,
+  needs: (usd: number, service: string) => `The task requests ${formatMoney(usd)} for ${service}.`,
   raises: (service: string, from: number, to: number) =>
     `“Raise budget” raises the limit of ${service} from ${formatMoneyPair(from, to).join(" to ")} until the budget resets.`,
   raisesOthers:

@@ -170,7 +170,12 @@ export const texts = {
   whose: "Applies to",
   whoseMissing: "Choose what the budget applies to.",
   gone: "Spent and held",
+  deletedSubject: (scope: string) => `Deleted ${scope.toLowerCase()}`,
+  you: "You",
+  otherUser: "Another user",
+  unknownUser: "Unknown user",
   used: "Used",
+  share: (used: number, limit: number) => (limit > 0 ? `${Math.round((100 * used) / limit)}%` : "–"),
   noBudgets: "No additional budgets",
   noBudgetsBody:
     "Each service has its own budget. You can also limit total spending, an agent, a task, a workflow run or a user. This command limits your own tasks:",

@@ -54,6 +54,8 @@ export const texts = {
     ask: "Request approval",
     askTitle: "Request a standing approval",
     askHint: "It takes effect once it is approved in the inbox.",
+    toolHint: "Once approved in the inbox, it covers later calls with any arguments. This call still needs a decision.",
+    toolReason: (tool: string) => `Allow calls of ${tool} without asking`,
     asked: "Approval requested",
     kind: "Action type",
     kinds: { command: "Command", publish: "Publication", sandbox: "Sandbox" },

@@ -72,6 +72,7 @@ export const texts = {
     starved: "No matching agent",
     stuck: "Stuck task",
   },
+  toolCall: "Tool call",
   paused: "Work is paused",
   stops: {
     all: "All work is stopped",

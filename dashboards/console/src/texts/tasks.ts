@@ -213,6 +213,7 @@ export const texts = {
   attempt: (attempt: number) => `Attempt ${attempt}`,
   by: "by",
   moreCalls: "Only the latest 200 model calls are shown.",
+  moreToolCalls: "Only the latest 200 tool calls are shown.",
   allCalls: "View all calls",
   moreChildren: "Only the first 200 child tasks are shown.",
   tries: "Started",

@@ -78,9 +78,9 @@ export function ShortId({ id, short = id.length > 12 ? id.slice(-8) : id, classN
   );
 }
 
-/** Text as it is, with copy: a command, a key, a log. */
-export function Code({ text, language }: { text: string; language?: string }) {
-  const isLine = !text.includes("\n");
+/** Text as it is, with copy: a command, a key, a log. `wraps`: a single line wraps too. */
+export function Code({ text, language, wraps = false }: { text: string; language?: string; wraps?: boolean }) {
+  const isLine = !wraps && !text.includes("\n");
   return (
     <div className="relative min-w-0 rounded bg-sunken">
       <pre

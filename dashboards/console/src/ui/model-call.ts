@@ -15,7 +15,7 @@ export function callWord({ outcome }: Pick<ModelCall, "outcome">): string {
 }
 
 export function callTitle({ model_used, replayed }: Pick<ModelCall, "model_used" | "replayed">): string {
-  return replayed ? texts.replayOf(model_used) : texts.callTo(model_used);
+  return replayed ? texts.replayOf(model_used) : texts.callTo(model_used || texts.noModel);
 }
 
 /** Quantities by unit, inputs first. */

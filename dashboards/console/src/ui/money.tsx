@@ -54,7 +54,7 @@ export function MoneyBar({ spent, held, limit, label, isOut = false, bare = fals
   ].filter((it) => it !== false);
   const words = parts.map(({ usd, word }) => (usd === null ? word : `${formatMoney(usd)} ${word}`));
   const bar = (
-    <div role="img" aria-label={`${label}: ${words.join(", ")}`}>
+    <div role="img" className="w-full" aria-label={`${label}: ${words.join(", ")}`}>
       <Bar>
         <span
           // Without a limit a full bar means nothing, and looks so.

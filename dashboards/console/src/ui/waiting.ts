@@ -34,8 +34,14 @@ export function matterOf({ kind, approval }: Pick<InboxItem, "kind" | "approval"
   return name in matters ? (name as Matter) : "command";
 }
 
+/** The tool call that an approval is about, if any. */
+export function toolOf({ approval }: Pick<InboxItem, "approval">): { name: string; callId: string } | null {
+  const { tool, tool_call_id } = (approval?.detail ?? {}) as { tool?: string; tool_call_id?: string };
+  return tool && tool_call_id ? { name: tool, callId: tool_call_id } : null;
+}
+
 export function matterWord(item: Pick<InboxItem, "kind" | "approval">): string {
-  return texts.matters[matterOf(item)];
+  return toolOf(item) ? texts.toolCall : texts.matters[matterOf(item)];
 }
 
 export function matterMark(item: Pick<InboxItem, "kind" | "approval">): State {

@@ -23,6 +23,8 @@ export interface Span {
   cost?: number | null;
   /** Set aside for it. */
   held?: number | null;
+  /** Shown below its row until the detail is unfolded. */
+  note?: ReactNode;
   /** Unfolded by a click. */
   detail?: ReactNode;
 }
@@ -88,7 +90,12 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
                 {span.detail !== undefined && (
                   <ChevronRight
                     aria-hidden
-                    className={cx("size-3 shrink-0 text-muted transition-transform", isOpen && "rotate-90")}
+                    className={cx(
+                      "size-3 shrink-0 text-muted transition-transform",
+                      // It sits in the indentation, so that the marks of one depth line up.
+                      !!span.depth && "-mr-1 -ml-4",
+                      isOpen && "rotate-90",
+                    )}
                   />
                 )}
                 <Mark state={span.state} label={span.label} />
@@ -115,9 +122,9 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
               </span>
             </>
           );
-          const look = "flex min-h-8 w-full items-center border-b text-left";
+          const look = "flex min-h-8 w-full items-center text-left";
           return (
-            <div key={span.id} role="listitem">
+            <div key={span.id} role="listitem" className="border-b">
               {canOpen ? (
                 <button
                   type="button"
@@ -130,7 +137,12 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
               ) : (
                 <div className={look}>{row}</div>
               )}
-              {isOpen && <div className="border-b bg-sunken px-4 py-3">{span.detail}</div>}
+              {!isOpen && span.note && (
+                <div className="pb-2" style={{ paddingLeft: (span.depth ?? 0) * 16 + 24 }}>
+                  {span.note}
+                </div>
+              )}
+              {isOpen && <div className="mb-2 rounded border bg-surface px-4 py-3">{span.detail}</div>}
             </div>
           );
         }}

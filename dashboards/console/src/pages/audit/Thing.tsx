@@ -1,6 +1,7 @@
 import { EntityName } from "@/app";
 import { texts } from "@/texts/audit";
 import { type Change, thingOf } from "./change";
+import { rowOf } from "./difference";
 
 type Told = Pick<Change, "action" | "table_name" | "row_id" | "before" | "after">;
 
@@ -12,7 +13,21 @@ export function Thing({ change }: { change: Told }) {
       <span className="text-muted">
         {texts.actions[change.action] ?? change.action} {word}
       </span>{" "}
-      {name ?? <EntityName kind={kind ?? ""} id={change.row_id} />}
+      {change.table_name === "budgets" ? (
+        <BudgetSubject change={change} />
+      ) : (
+        (name ?? <EntityName kind={kind ?? ""} id={change.row_id} />)
+      )}
     </span>
+  );
+}
+
+function BudgetSubject({ change: { before, after } }: { change: Told }) {
+  const { scope, scope_id } = { ...rowOf(before), ...rowOf(after) };
+  if (scope === "total") return texts.forAll;
+  return (
+    <>
+      {texts.forScope(String(scope))} <EntityName kind={scope === "user" ? "person" : String(scope)} id={String(scope_id)} />
+    </>
   );
 }

@@ -8,6 +8,7 @@ export type Change = RowOf<"/api/audit">;
 /** What shows a row of a table, by its id. */
 const kinds: Record<string, string> = {
   agents: "agent",
+  models: "service",
   schedules: "schedule",
   service_registry: "service",
   tasks: "task",
@@ -25,7 +26,7 @@ export interface Thing {
 /** What a change was about, by the names that rows have. */
 export function thingOf({ table_name, before, after }: Pick<Change, "table_name" | "before" | "after">): Thing {
   const row = { ...rowOf(before), ...rowOf(after) };
-  const name = [row.name, row.title, row.email, row.key, row.unit, row.reason, row.key_id].find(
+  const name = [row.name, row.title, row.email, row.key, row.unit, row.reason, row.pattern, row.key_id].find(
     (it): it is string => typeof it === "string" && it !== "",
   );
   return {

@@ -89,7 +89,7 @@ function Facts({ call }: { call: Call }) {
       items={[
         [texts.cost, <Money key="" usd={call.cost_usd} />],
         usage.length > 0 && [texts.usage, usage.join(", ") + reasoning],
-        [
+        call.service_id && [
           texts.model,
           <>
             <EntityLink kind="service" id={call.service_id}>
@@ -107,7 +107,8 @@ function Facts({ call }: { call: Call }) {
           </EntityLink>,
         ],
         call.attempt != null && [texts.attempt, call.attempt],
-        [texts.agent, <EntityLink key="" kind="agent" id={call.agent_id} />],
+        [texts.agent, call.agent_id ? <EntityLink key="" kind="agent" id={call.agent_id} /> : texts.modelTest],
+        (call.status_code ?? 0) >= 400 && [texts.statusCode, call.status_code],
         call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],
         call.first_byte_ms != null && [texts.firstByte, formatDuration(call.first_byte_ms)],
       ]}

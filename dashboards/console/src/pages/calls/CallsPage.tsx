@@ -71,8 +71,8 @@ const columns: Column<ModelCall>[] = [
     phone: "title",
     cell: (call) => (
       <span className="flex min-w-0 items-center gap-2">
-        <Mark state={callMark(call)} label={call.model_used} title={callWord(call)} />
-        {call.outcome !== "succeeded" && <Badge>{callWord(call)}</Badge>}
+        <Mark state={callMark(call)} label={call.model_used || "–"} title={callWord(call)} />
+        {call.outcome !== "succeeded" && <Badge title={call.error ?? undefined}>{callWord(call)}</Badge>}
         {call.replayed && <Badge tone="violet">{texts.replayed}</Badge>}
       </span>
     ),
@@ -82,11 +82,14 @@ const columns: Column<ModelCall>[] = [
     header: texts.agent,
     width: "minmax(110px, 1fr)",
     from: 780,
-    cell: ({ agent_id, agent }) => (
-      <EntityLink kind="agent" id={agent_id}>
-        {agent}
-      </EntityLink>
-    ),
+    cell: ({ agent_id, agent }) =>
+      agent_id ? (
+        <EntityLink kind="agent" id={agent_id}>
+          {agent}
+        </EntityLink>
+      ) : (
+        <span className="text-muted">{texts.modelTest}</span>
+      ),
   },
   {
     id: "task",

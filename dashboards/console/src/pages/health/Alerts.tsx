@@ -1,5 +1,5 @@
 import { apiUrl } from "@/api";
-import { EntityLink } from "@/app";
+import { EntityLink, useNames } from "@/app";
 import { questionCommand } from "@/texts/ui";
 import { type RowOf, useList } from "@/live";
 import { wordsOf } from "@/texts/alerts";
@@ -58,7 +58,9 @@ const columns: Column<Alert>[] = [
 ];
 
 function What({ alert: { kind, payload } }: { alert: Alert }) {
-  const { state, title, about } = wordsOf(kind, payload);
+  const { about } = wordsOf(kind, payload);
+  const names = useNames(about?.kind ?? "");
+  const { state, title } = wordsOf(kind, payload, about && names.get(about.id));
   const label = about ? (
     <EntityLink kind={about.kind} id={about.id}>
       {title}

@@ -2,11 +2,12 @@ import { apiQuery, type Schemas, useQuery } from "@/api";
 import { Account, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
-import { type InboxItem, itemTitle, matterOf } from "@/ui/waiting";
-import { ExactText } from "./ExactText";
+import { ExactText } from "@/ui/exact-text";
+import { type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
 import { TaskContent } from "./TaskContent";
+import { ToolAsked } from "./ToolAsked";
 
 interface ContentProps {
   item: InboxItem;
@@ -17,7 +18,7 @@ interface ContentProps {
 /** What somebody has to know to decide: first what would happen, then where it comes from. */
 export function Content({ item, task, isLoading }: ContentProps) {
   const { approval } = item;
-  const title = isAboutTask(item) ? texts.exactlyTask : texts.task;
+  const title = isAboutTask(item) && !toolOf(item) ? texts.exactlyTask : texts.task;
   return (
     <>
       {approval ? <Asked approval={approval} /> : <Trouble item={item} />}
@@ -32,6 +33,8 @@ export function Content({ item, task, isLoading }: ContentProps) {
 const exactly: Record<string, string> = { grant: texts.exactlyGrant, item: texts.exactlyItem };
 
 function Asked({ approval }: { approval: Schemas["Approval"] }) {
+  const tool = toolOf({ approval });
+  if (tool) return <ToolAsked approval={approval} {...tool} />;
   return (
     <>
       {approval.subject === "budget" && <MoneyAsked approval={approval} />}

@@ -2,8 +2,9 @@ import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState 
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
 import { useKeys } from "@/app";
 import { texts } from "@/texts/inbox";
-import { Button, Combobox, JsonInput, Keys, Labelled, Textarea } from "@/ui";
+import { Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, Textarea } from "@/ui";
 import type { InboxItem } from "@/ui/waiting";
+import { refusalOf } from "./budget";
 import { type Choice, needsTask } from "./choices";
 import { peopleQuery } from "./inbox";
 import { laterTimes } from "./order";
@@ -70,6 +71,8 @@ function Said(props: DecideProps & { choice: Choice }) {
       return <Service {...props} />;
     case "payload":
       return <Payload {...props} />;
+    case "amount":
+      return <Amount {...props} />;
     default:
       return <Time {...props} />;
   }
@@ -80,15 +83,17 @@ interface FrameProps {
   /** Why it cannot be sent yet. */
   missing: string | false;
   send: () => void;
+  /** On the button. Default: the label of the choice. */
+  action?: string;
   children: ReactNode;
 }
 
 /** Ctrl+Enter sends, Escape goes back. */
-function Frame({ props, missing, send, children }: FrameProps) {
+function Frame({ props, missing, send, action, children }: FrameProps) {
   const back = () => props.choose(null);
   useKeys({ escape: back });
   const ref = useRef<HTMLDivElement>(null);
-  useEffect(() => ref.current?.querySelector<HTMLElement>("textarea, [role=combobox]")?.focus(), []);
+  useEffect(() => ref.current?.querySelector<HTMLElement>("textarea, [type=number], [role=combobox]")?.focus(), []);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
@@ -107,7 +112,7 @@ function Frame({ props, missing, send, children }: FrameProps) {
           onClick={send}
           keys="mod+enter"
         >
-          {props.choice.label}
+          {action ?? props.choice.label}
         </Button>
         <Button kind="quiet" onClick={back} keys="escape">
           {texts.back}
@@ -138,6 +143,24 @@ function Reason(props: DecideProps & { choice: Choice }) {
     >
       <Labelled id={id} label={question} hint={isOptional ? undefined : hint} error={null}>
         <Textarea id={id} maxLength={2000} value={comment} onChange={setComment} />
+      </Labelled>
+    </Frame>
+  );
+}
+
+function Amount(props: DecideProps & { choice: Choice }) {
+  const { choice, item, answer } = props;
+  const id = useId();
+  const [usd, setUsd] = useState((item.approval && refusalOf(item.approval).needed_usd) ?? null);
+  return (
+    <Frame
+      props={props}
+      action={texts.approve.budget}
+      missing={(usd === null || usd <= 0) && texts.amountMissing}
+      send={() => usd !== null && answer({ item, wish: choice.wish, usd })}
+    >
+      <Labelled id={id} label={texts.amountLabel} hint={texts.amountHint} error={null}>
+        <MoneyInput id={id} value={usd} onChange={setUsd} onFocus={({ target }) => target.select()} className="w-40" />
       </Labelled>
     </Frame>
   );

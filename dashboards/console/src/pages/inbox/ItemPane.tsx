@@ -4,7 +4,7 @@ import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { type InboxItem, itemTitle, matterMark, matterWord } from "@/ui/waiting";
+import { type InboxItem, itemTitle, matterMark, matterWord, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
@@ -12,6 +12,7 @@ import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
 import type { Answer } from "./send";
+import { useToolCall } from "./ToolAsked";
 
 interface ItemPaneProps {
   item: InboxItem;
@@ -25,7 +26,10 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
   const choices = choicesOf(item, can("supervisor"));
-  const { task, isLoading, blocked } = useTaskOf(item);
+  const { task, isLoading, blocked: byTask } = useTaskOf(item);
+  const tool = toolOf(item);
+  const call = useToolCall(tool?.callId);
+  const blocked = byTask ?? (tool && !call.data ? texts.argumentsNotRead : null);
   const drawer = useOpen();
   // What lies over it hides what would be decided.
   const isInSight = drawer.current === null;
@@ -134,7 +138,7 @@ function Facts({ item, approval, task }: FactsProps) {
       ? texts.onlyAdmins
       : approval.eligible_people && texts.onlyPeople(approval.eligible_people.length);
   const facts: [name: string, value: ReactNode, note?: string | null][] = [
-    [texts.cost, <Money usd={item.cost_usd ?? estimate} />],
+    [approval.subject === "budget" ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
     [texts.by, <Account id={approval.requested_by} />],
     [texts.votes, texts.votesOf(item.votes, approval.quorum), asked],
     [texts.ends, <Ends approval={approval} />, texts.endsHint],

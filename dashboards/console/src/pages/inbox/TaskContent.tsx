@@ -3,7 +3,7 @@ import { apiQuery, isSameJson, type Schemas, useQuery, writeJson } from "@/api";
 import { Account, EntityLink, EntityName, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Json, KeyValues, Money } from "@/ui";
-import { ExactText } from "./ExactText";
+import { ExactText } from "@/ui/exact-text";
 
 interface TaskContentProps {
   task: Schemas["Task"];

@@ -1,11 +1,12 @@
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
-import { matterOf } from "@/ui/waiting";
+import { matterOf, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
 export type Wish =
   | "yes"
+  | "amount"
   | "no"
   | "back"
   | "other"
@@ -20,11 +21,12 @@ export interface Choice {
   keys: string;
   label: string;
   /** What has to be said with it, before it is sent. */
-  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload";
+  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload" | "amount";
 }
 
 const keys: Record<Wish, string> = {
   yes: "a",
+  amount: "m",
   no: "r",
   back: "e",
   other: "s",
@@ -60,9 +62,11 @@ function votes(item: InboxItem): Choice[] {
   const isOwn = decisions.length === 1 && may("reject");
   const wasTried = subject === "step" && triesOf(item) > 0;
   const yes = texts.approve[matterOf(item)] ?? texts.approveOther;
+  const [again, happened] = toolOf(item) ? [texts.callAgain, texts.callHappened] : [texts.beginAgain, texts.happened];
   return [
-    may("approve") && choice("yes", wasTried ? texts.beginAgain : yes),
-    may("approve") && wasTried && choice("happened", texts.happened),
+    may("approve") && choice("yes", wasTried ? again : yes),
+    may("approve") && subject === "budget" && choice("amount", texts.changeAmount, "amount"),
+    may("approve") && wasTried && choice("happened", happened),
     may("substitute") && choice("other", texts.substitute, "service"),
     may("reject") && choice("no", isOwn ? texts.withdraw : texts.reject, "reason"),
     may("revise") && choice("back", texts.revise, "reason"),

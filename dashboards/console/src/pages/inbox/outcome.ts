@@ -6,9 +6,10 @@ import type { Answer } from "./send";
 export function outcomeOf({ item, wish }: Answer, result: unknown): string {
   if (item.approval) {
     const { status, quorum, is_own_request } = (result ?? {}) as Partial<Schemas["Approval"]>;
-    const isOpen = (wish === "yes" || wish === "other") && status === "PENDING";
+    const isYes = wish === "yes" || wish === "amount";
+    const isOpen = (isYes || wish === "other") && status === "PENDING";
     if (isOpen) return texts.voted(item.votes + 1, quorum ?? item.approval.quorum);
-    const outcome = wish === "yes" ? texts.approved : texts.done[wish];
+    const outcome = isYes ? texts.approved : texts.done[wish];
     return is_own_request ? texts.asOwnRequest(outcome) : outcome;
   }
   if (wish === "yes" || wish === "back") return texts.resumed;

@@ -10,6 +10,8 @@ export interface Answer {
   comment?: string;
   /** A person or a service. */
   to?: string;
+  /** For a budget request: the amount to approve instead. */
+  usd?: number;
   until?: string;
   /** Left out: the one that it has. */
   payload?: unknown;
@@ -17,6 +19,7 @@ export interface Answer {
 
 const votes = {
   yes: "approve",
+  amount: "approve",
   no: "reject",
   back: "revise",
   other: "substitute",
@@ -41,6 +44,7 @@ function vote(id: string, decision: (typeof votes)[keyof typeof votes], answer: 
     body: {
       decision,
       comment: answer.comment || null,
+      amount_usd: answer.usd,
       service_id: decision === "substitute" ? answer.to : null,
       delegate_to: decision === "delegate" ? answer.to : null,
     },

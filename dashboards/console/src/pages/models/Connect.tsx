@@ -35,7 +35,7 @@ export function Connect({ names, model, onChoose }: ConnectProps) {
                   <div className="flex flex-col gap-2">
                     <Code text={code} />
                     <p className="text-sm text-muted">
-                      {id === "task" && texts.taskHint} {texts.keyHint}
+                      {model.includes("*") && texts.patternHint(model)} {id === "task" && texts.taskHint} {texts.keyHint}
                     </p>
                   </div>
                 ),

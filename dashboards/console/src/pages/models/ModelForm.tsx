@@ -2,6 +2,7 @@ import { useRef, useState } from "react";
 import { type Answer, api, type Schemas } from "@/api";
 import { texts } from "@/texts/models";
 import { Combobox, Field, FormDialog, Input, Labelled, MoneyInput, Select, useForm } from "@/ui";
+import { useProviderHint } from "./use-provider-hint";
 
 type Entry = Answer<"/api/model-catalog", "get">["items"][number];
 
@@ -53,6 +54,7 @@ export function ModelForm({ names, onAdded, onClose }: ModelFormProps) {
       onClose();
     },
   });
+  const providerHint = useProviderHint(form.values.provider);
   const fill = (next: Entry | null) => {
     setEntry(next);
     if (!next) return;
@@ -67,7 +69,7 @@ export function ModelForm({ names, onAdded, onClose }: ModelFormProps) {
         {(bind) => <Input {...bind} />}
       </Field>
       <div className="grid gap-4 sm:grid-cols-2">
-        <Field form={form} name="provider" label={texts.provider} hint={texts.providerHint}>
+        <Field form={form} name="provider" label={texts.provider} hint={providerHint}>
           {(bind) => <Input {...bind} />}
         </Field>
         <Field form={form} name="upstream" label={texts.upstream} hint={texts.upstreamHint} optional>

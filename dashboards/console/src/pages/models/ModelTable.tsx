@@ -1,17 +1,34 @@
-import { Trash2 } from "lucide-react";
+import { Pencil, Trash2 } from "lucide-react";
+import { useState } from "react";
 import { api, type Schemas } from "@/api";
 import { EntityLink, PageLink } from "@/app";
 import { texts } from "@/texts/models";
-import { Badge, Card, type Column, IconButton, Money, MoneyBar, Table, useAction, useConfirm } from "@/ui";
+import { Badge, Button, Card, type Column, IconButton, Money, MoneyBar, Table, useAction, useConfirm } from "@/ui";
+import { EditModelForm } from "./EditModelForm";
+import { Health, type Test, TestResult } from "./Health";
 
 type Model = Schemas["Model"];
 
 /** A model's name opens its service, where its budget and prices are managed. */
 export function ModelTable({ models }: { models: readonly Model[] }) {
+  const [edited, setEdited] = useState<Model | null>(null);
+  const [test, setTest] = useState<Test | null>(null);
+  const actions: Column<Model> = {
+    id: "actions",
+    header: "",
+    width: "auto",
+    align: "right",
+    phone: "detail",
+    cell: (model) => <Actions model={model} onEdit={() => setEdited(model)} onTested={setTest} />,
+  };
   return (
-    <Card flush>
-      <Table caption={texts.title} columns={columns} rows={models} rowKey={(model) => model.id} />
-    </Card>
+    <>
+      <Card flush>
+        <Table caption={texts.title} columns={[...columns, actions]} rows={models} rowKey={(model) => model.id} />
+      </Card>
+      {test && <TestResult test={test} onClose={() => setTest(null)} />}
+      {edited && <EditModelForm model={edited} names={models.map(({ name }) => name)} onClose={() => setEdited(null)} />}
+    </>
   );
 }
 
@@ -21,16 +38,18 @@ const columns: Column<Model>[] = [
     header: texts.model,
     width: "auto",
     phone: "title",
-    cell: ({ id, name, provider, status }) => (
+    cell: ({ id, name, provider, status, is_pattern }) => (
       <span className="flex min-w-0 flex-wrap items-center gap-x-2">
         <EntityLink kind="service" id={id} className="font-medium">
           {name}
         </EntityLink>
+        {is_pattern && <Badge>{texts.pattern}</Badge>}
         {provider === "mock" && <Badge tone="amber">{texts.mock}</Badge>}
         {status !== "ACTIVE" && <Badge tone={status === "SUSPENDED" ? "red" : "neutral"}>{texts.statuses[status]}</Badge>}
       </span>
     ),
   },
+  { id: "health", header: texts.health, width: "auto", phone: "detail", cell: (model) => <Health model={model} /> },
   {
     id: "provider",
     header: texts.provider,
@@ -41,8 +60,8 @@ const columns: Column<Model>[] = [
     id: "prices",
     header: texts.prices,
     width: "auto",
-    cell: ({ input_price, output_price }) => (
-      <span className="tabular whitespace-nowrap">{texts.pricesOf(input_price, output_price)}</span>
+    cell: ({ input_price, output_price, is_pattern }) => (
+      <span className="tabular whitespace-nowrap">{is_pattern ? texts.varies : texts.pricesOf(input_price, output_price)}</span>
     ),
   },
   { id: "fallback", header: texts.fallback, width: "auto", cell: ({ fallback }) => fallback },
@@ -51,7 +70,6 @@ const columns: Column<Model>[] = [
     header: texts.budget,
     width: "auto",
     align: "right",
-    phone: "detail",
     cell: ({ name, status, spent_usd, held_usd, budget_usd }) => (
       <div className="flex items-center justify-end gap-3">
         <Money usd={spent_usd} of={budget_usd} />
@@ -61,10 +79,20 @@ const columns: Column<Model>[] = [
       </div>
     ),
   },
-  { id: "actions", header: "", width: "auto", align: "right", phone: "detail", cell: (model) => <Actions model={model} /> },
 ];
 
-function Actions({ model: { id, name } }: { model: Model }) {
+interface ActionsProps {
+  model: Model;
+  onEdit: () => void;
+  onTested: (test: Test) => void;
+}
+
+function Actions({ model: { id, name }, onEdit, onTested }: ActionsProps) {
+  const test = useAction<void, Schemas["ModelTest"]>({
+    run: (_, key) => api.post("/api/models/{id}/test", { path: { id }, key }),
+    touches: ["models", "model-calls"],
+    onDone: (result) => onTested({ ...result, name }),
+  });
   const confirm = useConfirm();
   const remove = useAction({
     run: (_, key) => api.delete("/api/models/{id}", { path: { id }, key }),
@@ -77,10 +105,14 @@ function Actions({ model: { id, name } }: { model: Model }) {
     }
   };
   return (
-    <span className="flex items-center justify-end gap-2 whitespace-nowrap">
+    <span className="flex items-center justify-end gap-x-2 py-1 whitespace-nowrap max-sm:flex-wrap">
       <PageLink to="/calls" search={{ service_id: id }}>
         {texts.showCalls}
       </PageLink>
+      <Button size="sm" needs="admin" title={texts.testHint} isBusy={test.isBusy} onClick={() => test.start()}>
+        {texts.test}
+      </Button>
+      <IconButton size="sm" icon={Pencil} label={texts.edit} needs="admin" onClick={onEdit} />
       <IconButton size="sm" icon={Trash2} label={texts.remove} needs="admin" isBusy={remove.isBusy} onClick={() => void ask()} />
     </span>
   );

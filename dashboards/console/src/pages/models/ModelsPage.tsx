@@ -10,14 +10,17 @@ import { Connect } from "./Connect";
 import { ModelForm } from "./ModelForm";
 import { ModelTable } from "./ModelTable";
 
+/** Health is not published as live changes. */
+const POLL_MS = 10_000;
+
 export default function ModelsPage() {
-  const models = useQuery(wholeList("/api/models"));
+  const models = useQuery({ ...wholeList("/api/models"), refetchInterval: POLL_MS });
   const [isAdding, setAdding] = useState(false);
   const [chosen, setChosen] = useState<string | null>(null);
   const add = () => setAdding(true);
   useCommands([{ title: texts.add, keys: "c", needs: "admin", run: add }]);
   const names = models.data?.map(({ name }) => name) ?? [];
-  const shown = names.find((name) => name === chosen) ?? names[0];
+  const shown = names.find((name) => name === chosen) ?? names.find((name) => !name.includes("*")) ?? names[0];
   return (
     <Page
       title={texts.title}

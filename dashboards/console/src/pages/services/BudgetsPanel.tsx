@@ -19,7 +19,7 @@ import {
 } from "@/ui";
 import { BudgetForm } from "./BudgetForm";
 import { NextWindow } from "./NextWindow";
-import { Whose } from "./Whose";
+import { useBudgetName, Whose } from "./Whose";
 
 type Budget = Schemas["Budget"];
 
@@ -90,13 +90,12 @@ const columns: Column<Budget>[] = [
     width: "minmax(140px, 1fr)",
     from: 700,
     cell: (budget) => (
-      <MoneyBar
-        bare
-        label={texts.used}
-        spent={budget.spent_usd}
-        held={budget.held_usd}
-        limit={budget.budget_usd}
-      />
+      <div className="flex w-full items-center gap-2">
+        <MoneyBar bare label={texts.used} spent={budget.spent_usd} held={budget.held_usd} limit={budget.budget_usd} />
+        <span className="tabular min-w-10 shrink-0 text-right text-muted">
+          {texts.share(budget.spent_usd + budget.held_usd, budget.budget_usd)}
+        </span>
+      </div>
     ),
   },
   {
@@ -138,6 +137,7 @@ const columns: Column<Budget>[] = [
 
 function Change({ budget }: { budget: Budget }) {
   const [isEditing, setEditing] = useState(false);
+  const name = useBudgetName(budget);
   const confirm = useConfirm();
   const remove = useAction({
     run: (_, key) => api.delete("/api/budgets/{id}", { path: { id: budget.id }, key }),
@@ -146,9 +146,7 @@ function Change({ budget }: { budget: Budget }) {
   });
   const ask = async () => {
     const isSure = await confirm({
-      title: texts.deleteBudgetTitle(
-        budget.scope === "total" ? texts.allSpending.toLowerCase() : (budget.name ?? budget.scope_id.slice(-8)),
-      ),
+      title: texts.deleteBudgetTitle(budget.scope === "total" ? name.toLowerCase() : name),
       body: texts.deleteBudgetBody(formatMoney(budget.spent_usd)),
       action: texts.deleteBudget,
     });

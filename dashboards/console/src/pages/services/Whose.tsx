@@ -1,19 +1,33 @@
-import type { Schemas } from "@/api";
-import { EntityLink } from "@/app";
+import { type Schemas, useCan, useMe } from "@/api";
+import { EntityLink, useNames } from "@/app";
 import { texts } from "@/texts/services";
-import { ShortId } from "@/ui";
 
-interface WhoseProps {
-  budget: Schemas["Budget"];
+type Budget = Schemas["Budget"];
+
+/** The API has no name for a service account, for a deleted subject, or for a user whom the caller may not see. */
+export function useBudgetName({ scope, scope_id: id, name }: Budget): string {
+  const me = useMe();
+  const can = useCan();
+  const [accounts, agents] = [useNames("script"), useNames("agent")];
+  if (scope === "total") return texts.allSpending;
+  if (name) return name;
+  if (scope !== "user") return texts.deletedSubject(texts.scopes[scope]);
+  if (id === me?.id) return texts.you;
+  return accounts.get(id) ?? agents.get(id) ?? (can("admin") ? texts.unknownUser : texts.otherUser);
 }
 
-/** What a budget is for; by its id when it has gone, or is a person whom one may not know. */
-export function Whose({ budget: { scope, scope_id: id, name } }: WhoseProps) {
-  if (scope === "total") return texts.allSpending;
-  if (scope === "user") return name ?? <ShortId id={id} />;
-  return (
+/** What a budget limits. */
+export function Whose({ budget }: { budget: Budget }) {
+  const label = useBudgetName(budget);
+  const { scope, scope_id: id, name } = budget;
+  if (scope === "total") return label;
+  return name && scope !== "user" ? (
     <EntityLink kind={scope} id={id}>
-      {name ?? <span className="font-mono text-xs text-muted">{id.slice(-8)}</span>}
+      {label}
     </EntityLink>
+  ) : (
+    <span className="truncate" title={id}>
+      {label}
+    </span>
   );
 }

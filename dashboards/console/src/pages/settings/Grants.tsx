@@ -19,8 +19,8 @@ import {
   useConfirm,
   useNow,
 } from "@/ui";
+import { GrantForm } from "@/ui/grant-form";
 import { type Grant, standing } from "./grant";
-import { GrantForm } from "./GrantForm";
 
 const { grants: words } = texts;
 

@@ -1,7 +1,7 @@
 import { apiQuery, useQuery } from "@/api";
-import { Details, type DetailsProps, EntityLink, EntityName } from "@/app";
+import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Badge, Callout, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
+import { Badge, Callout, Code, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
 import { Costs } from "./Costs";
 import { Data } from "./Data";
 import { Errors } from "./Errors";
@@ -51,7 +51,7 @@ export default function TaskDetails({ id }: DetailsProps) {
           <Tabs
             param="task"
             tabs={[
-              { id: "timeline", label: texts.tabs.timeline, content: <Timeline taskId={id} /> },
+              { id: "timeline", label: texts.tabs.timeline, content: <Progress key={found.id} task={found} /> },
               { id: "logs", label: texts.tabs.logs, content: <Logs key={found.id} task={found} /> },
               { id: "data", label: texts.tabs.data, content: <Data task={found} /> },
               { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
@@ -62,6 +62,20 @@ export default function TaskDetails({ id }: DetailsProps) {
         </>
       )}
     </Details>
+  );
+}
+
+/** The first tab: the result, once there is one, and the timeline. */
+function Progress({ task: { id, result } }: { task: Task }) {
+  return (
+    <div className="flex flex-col gap-5">
+      {result != null && (
+        <Section title={texts.result}>
+          {typeof result === "string" ? <Code wraps text={result} /> : <Json value={result} open={1} />}
+        </Section>
+      )}
+      <Timeline taskId={id} />
+    </div>
   );
 }
 

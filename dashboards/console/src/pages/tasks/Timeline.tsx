@@ -1,30 +1,40 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { PageLink, useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Async, ErrorText, KeyValues, Money, Waterfall } from "@/ui";
+import { Async, Callout, ErrorState, ErrorText, KeyValues, Money, type Span, Waterfall } from "@/ui";
 import { spansOf } from "./spans";
+import { ToolCallDetail, ToolCallSummary } from "./ToolCall";
+import { useCalls } from "./use-calls";
 
-const POLL_MS = 2_000;
-
-/** Attempts, steps, model calls, waits and children on one time axis, with what each cost. */
+/** Attempts, steps, model and tool calls, waits and children on one time axis, with what each cost. */
 export function Timeline({ taskId }: { taskId: string }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
-  const calls = useCalls(taskId, timeline.data?.phases.at(-1));
+  const { calls, tools, misses, failed } = useCalls(taskId, timeline.data?.phases.at(-1));
   const { open } = useOpen();
   return (
     <Async query={timeline}>
       {(found) => {
-        const spans = spansOf(found, calls?.items);
+        const spans = spansOf(found, calls?.items, tools?.items);
         if (spans.length === 0) return <p className="text-sm text-muted">{texts.noTimeline}</p>;
-        const steps = new Map(found.steps.map((step) => [`step:${step.key}`, step]));
+        const extras = new Map<string, Pick<Span, "note" | "detail">>();
+        for (const step of found.steps) extras.set(`step:${step.key}`, { detail: <StepDetail step={step} /> });
+        for (const call of tools?.items ?? []) {
+          extras.set(`tool:${call.id}`, { note: <ToolCallSummary call={call} />, detail: <ToolCallDetail call={call} /> });
+        }
+        for (const { id, error } of calls?.items ?? []) {
+          if (error) extras.set(`call:${id}`, { note: <p className="truncate text-xs text-muted">{error}</p> });
+        }
+        for (const { attempt, call_id, explanation } of misses) {
+          // If the call is too old to be listed, its attempt has the note.
+          const phase = found.phases.find((it) => it.status === "IN_PROGRESS" && it.attempt === attempt);
+          const place = calls?.items.some(({ id }) => id === call_id) ? `call:${call_id}` : `phase:${phase?.id ?? ""}`;
+          extras.set(place, { note: <Callout tone="person" title={explanation} /> });
+        }
         return (
           <div className="flex flex-col gap-2">
             <Waterfall
               label={texts.timeline}
-              spans={spans.map((span) => {
-                const step = steps.get(span.id);
-                return step ? { ...span, detail: <StepDetail step={step} /> } : span;
-              })}
+              spans={spans.map((span) => ({ ...span, ...extras.get(span.id) }))}
               onOpen={(spanId) => {
                 const [kind = "", id = ""] = spanId.split(":");
                 if (kind === "task" || kind === "call") open(kind, id);
@@ -38,6 +48,8 @@ export function Timeline({ taskId }: { taskId: string }) {
                 </PageLink>
               </p>
             )}
+            {tools?.next_cursor && <p className="text-xs text-muted">{texts.moreToolCalls}</p>}
+            {failed && <ErrorState error={failed.error} retry={() => void failed.refetch()} />}
             {found.has_earlier && <p className="text-xs text-muted">{texts.earlier}</p>}
             {found.has_more_children && <p className="text-xs text-muted">{texts.moreChildren}</p>}
           </div>
@@ -45,19 +57,6 @@ export function Timeline({ taskId }: { taskId: string }) {
       }}
     </Async>
   );
-}
-
-/** Calls are not published as live changes: they are polled while any can change, and fetched with each new phase. */
-function useCalls(taskId: string, phase: Schemas["Phase"] | undefined) {
-  const query = apiQuery("/api/model-calls", { query: { task_id: taskId, limit: 200 } });
-  return useQuery({
-    ...query,
-    queryKey: [...query.queryKey, phase?.id],
-    enabled: phase !== undefined,
-    placeholderData: (before) => before,
-    refetchInterval: ({ state }) =>
-      (phase?.status === "IN_PROGRESS" || !!state.data?.items.some((it) => it.outcome === "running")) && POLL_MS,
-  }).data;
 }
 
 function StepDetail({ step }: { step: Schemas["Timeline"]["steps"][number] }) {

@@ -1,11 +1,27 @@
 import type { Schemas } from "@/api";
+import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/tasks";
+import { texts as toolTexts } from "@/texts/tools";
 import { type Span, type State, taskMark, taskWord } from "@/ui";
 import { callMark, callTitle, type ModelCall } from "@/ui/model-call";
 import { isFinished } from "./task";
 
 type Timeline = Schemas["Timeline"];
 type Step = Timeline["steps"][number];
+type ToolCall = Schemas["ToolCall"];
+
+/** The key of a tool call's step. An agent's own step may begin with "tool:" too. */
+const TOOL_STEP = /^tool:.+:[0-9a-f]{32}:\d+$/s;
+
+const toolStates: Record<ToolCall["outcome"], State> = {
+  running: "working",
+  succeeded: "done",
+  failed: "failed",
+  unknown: "person",
+  waiting: "person",
+  rejected: "off",
+  refused: "off",
+};
 
 const stepStates: Partial<Record<string, State>> = {
   RUNNING: "working",
@@ -16,14 +32,17 @@ const stepStates: Partial<Record<string, State>> = {
 };
 
 /**
- * A task's time as bars: what it waited for, its attempts, in each its steps and model calls, then its
+ * A task's time as bars: what it waited for, its attempts, in each its steps and calls, then its
  * children. What ended in an instant has no bar.
  */
-export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = []): Span[] {
+export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], tools: readonly ToolCall[] = []): Span[] {
+  const steps = timeline.steps.filter(({ key }) => !TOOL_STEP.test(key));
   const parts = new Set(
     [
-      ...timeline.steps.map((step) => ({ attempt: step.attempt, span: spanOfStep(step) })),
+      ...steps.map((step) => ({ attempt: step.attempt, span: spanOfStep(step) })),
       ...calls.map((call) => ({ attempt: call.attempt, span: spanOfCall(call) })),
+      // Listed newest first, and several can start in one millisecond.
+      ...tools.map((call) => ({ attempt: call.attempt, span: spanOfTool(call) })).reverse(),
     ].sort((one, other) => new Date(one.span.start).getTime() - new Date(other.span.start).getTime()),
   );
   const phases = timeline.phases
@@ -33,9 +52,14 @@ export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = []): S
       const inside = isAttempt ? [...parts].filter(({ attempt }) => attempt === phase.attempt) : [];
       for (const part of inside) parts.delete(part);
       const next = timeline.phases[timeline.phases.indexOf(phase) + 1];
+      const previous = timeline.phases[timeline.phases.indexOf(phase) - 1];
+      const asked =
+        previous?.status === "IN_PROGRESS" &&
+        tools.find(({ attempt, outcome }) => attempt === previous.attempt && outcome === "waiting");
+      const wait = asked ? toolTexts.approvalOf(toolName(asked)) : taskWord(phase.status);
       const span: Span = {
         id: `phase:${phase.id}`,
-        label: isAttempt ? texts.attempt(phase.attempt) : taskWord(phase.status),
+        label: isAttempt ? texts.attempt(phase.attempt) : wait,
         start: phase.since,
         end: phase.until,
         state: isAttempt ? outcomeOf(next?.status) : taskMark(phase.status),
@@ -77,6 +101,21 @@ function spanOfCall(call: ModelCall): Span {
     state: callMark(call),
     cost: call.cost_usd,
   };
+}
+
+function spanOfTool(call: ToolCall): Span {
+  return {
+    id: `tool:${call.id}`,
+    label: call.replayed ? toolTexts.replayOf(toolName(call)) : toolName(call),
+    start: call.created_at,
+    end: call.outcome === "running" ? null : (call.finished_at ?? call.created_at),
+    state: toolStates[call.outcome],
+    cost: call.cost_usd,
+  };
+}
+
+export function toolName({ server, tool }: ToolCall): string {
+  return spelledOut(server ? `${server}/${tool}` : tool);
 }
 
 /** How an attempt ended, by what the task became after it. */

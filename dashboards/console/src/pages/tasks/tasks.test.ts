@@ -89,6 +89,14 @@ it("a timeline has the steps in their attempts, and no bar for what ended in an 
   expect(withCalls.map(({ id }) => id).join(" ")).toBe(
     "phase:1 phase:2 call:a phase:3 phase:4 call:b step:read call:c",
   );
+
+  const keys = [`tool:send:${"0".repeat(32)}:1`, "tool:mine"];
+  const steps = timeline.steps.flatMap((step) => keys.map((key) => ({ ...step, key })));
+  const tool = { id: "t", tool: "send", attempt: 2, created_at: at(4.5), outcome: "unknown" } as Schemas["ToolCall"];
+  expect(spansOf({ ...timeline, steps }, [], [tool]).slice(4)).toMatchObject([
+    { id: "step:tool:mine" },
+    { id: "tool:t", end: at(4.5) },
+  ]);
 });
 
 it("each failed attempt has its error, also one that repeats the previous error", () => {

@@ -1,17 +1,12 @@
 import { api, type Schemas } from "@/api";
-import { useNames } from "@/app";
+import { useNames } from "@/routing/names";
 import { texts } from "@/texts/settings";
-import {
-  Combobox,
-  Field,
-  FormDialog,
-  Input,
-  MoneyInput,
-  NumberInput,
-  Select,
-  Textarea,
-  useForm,
-} from "@/ui";
+import { Select } from "./choice";
+import { Combobox } from "./combobox";
+import { FormDialog } from "./dialog";
+import { Field } from "./field";
+import { useForm } from "./form";
+import { Input, MoneyInput, NumberInput, Textarea } from "./input";
 
 const { grants: words } = texts;
 
@@ -42,11 +37,19 @@ const usual: Wanted = {
   reason: "",
 };
 
+interface GrantFormProps {
+  /** Fills in the form for all calls of this tool by this agent. */
+  tool?: { name: string; agentId: string | null };
+  onClose: () => void;
+}
+
 /** Asks people to approve actions of a kind once, so often and until then. */
-export function GrantForm({ onClose }: { onClose: () => void }) {
+export function GrantForm({ tool, onClose }: GrantFormProps) {
   const agents = useNames("agent");
   const form = useForm({
-    initial: usual,
+    initial: tool
+      ? { ...usual, pattern: `${tool.name} **`, agent_id: tool.agentId, reason: words.toolReason(tool.name) }
+      : usual,
     check: ({ pattern, max_uses }) => ({
       pattern: pattern.trim() === "" ? words.patternMissing : undefined,
       max_uses: max_uses === null ? words.usesMissing : undefined,
@@ -71,12 +74,14 @@ export function GrantForm({ onClose }: { onClose: () => void }) {
       onOpenChange={onClose}
       form={form}
       title={words.askTitle}
-      description={words.askHint}
+      description={tool ? words.toolHint : words.askHint}
       action={words.ask}
     >
-      <Field form={form} name="subject" label={words.kind}>
-        {(bind) => <Select {...bind} options={kinds} />}
-      </Field>
+      {!tool && (
+        <Field form={form} name="subject" label={words.kind}>
+          {(bind) => <Select {...bind} options={kinds} />}
+        </Field>
+      )}
       <Field form={form} name="pattern" label={words.pattern} hint={words.patternHint}>
         {(bind) => (
           <Input {...bind} autoFocus maxLength={2000} placeholder={words.patternExample} className="font-mono" />
@@ -91,13 +96,16 @@ export function GrantForm({ onClose }: { onClose: () => void }) {
           />
         )}
       </Field>
-      <div className="grid gap-4 sm:grid-cols-3">
+      <div className="grid gap-4 sm:auto-cols-fr sm:grid-flow-col">
         <Field form={form} name="max_uses" label={words.atMost}>
           {(bind) => <NumberInput {...bind} min={1} after={words.times} />}
         </Field>
-        <Field form={form} name="max_usd" label={words.forAtMost} optional>
-          {(bind) => <MoneyInput {...bind} />}
-        </Field>
+        {/* A tool call states no cost, so a grant with a cost limit would never cover it. */}
+        {!tool && (
+          <Field form={form} name="max_usd" label={words.forAtMost} optional>
+            {(bind) => <MoneyInput {...bind} />}
+          </Field>
+        )}
         <Field form={form} name="expires_at" label={words.until}>
           {(bind) => <Select {...bind} options={words.lives} />}
         </Field>

@@ -8,7 +8,7 @@ export interface Piece {
 
 // Control characters, joiners, marks of direction and fillers; not those that belong to an emoji.
 const invisible =
-  /((?![\n\t\u200d\ufe0f])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{DI}]|(?<![\p{Extended_Pictographic}\p{Emoji_Modifier}\ufe0f])\u200d|(?<!\p{Extended_Pictographic})\ufe0f(?!\u20e3))\1*/gu;
+  /((?![\n\t\u200d\ufe0f])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}]|(?<![\p{Extended_Pictographic}\p{Emoji_Modifier}\ufe0f])\u200d|(?<!\p{Extended_Pictographic})\ufe0f(?!\u20e3))\1*/gu;
 
 /**
  * A text with what is hidden in it set apart. A mark of direction can make a command read as another one, so

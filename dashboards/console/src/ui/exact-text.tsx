@@ -1,8 +1,9 @@
 import { useMemo } from "react";
 import type { Schemas } from "@/api";
+import { pieces, spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
-import { Callout, Copy } from "@/ui";
-import { pieces, spelledOut } from "./hidden";
+import { Callout } from "./callout";
+import { Copy } from "./copy";
 
 const MOST_PIECES = 1_000;
 
@@ -24,7 +25,7 @@ export function ExactText({ action }: { action: Schemas["Action"] }) {
       <div className="relative rounded bg-sunken">
         <pre
           dir="ltr"
-          className="py-3 pr-10 pl-3 font-mono text-xs leading-5 wrap-anywhere whitespace-pre-wrap"
+          className="min-h-9 py-2 pr-10 pl-3 font-mono text-xs leading-5 wrap-anywhere whitespace-pre-wrap"
         >
           {found.length > MOST_PIECES
             ? spelledOut(text)

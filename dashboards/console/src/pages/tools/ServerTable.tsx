@@ -1,0 +1,46 @@
+import type { Schemas } from "@/api";
+import { EntityLink } from "@/app";
+import { texts } from "@/texts/tools";
+import { Badge, Card, type Column, Mark, Table, Time } from "@/ui";
+
+type Server = Schemas["ToolServer"];
+
+/** A server's name opens its service, which has its price, budget and pause. */
+export function ServerTable({ servers }: { servers: readonly Server[] }) {
+  return (
+    <Card flush title={texts.servers}>
+      <Table caption={texts.servers} columns={columns} rows={servers} rowKey={({ id }) => id} />
+    </Card>
+  );
+}
+
+const columns: Column<Server>[] = [
+  {
+    id: "name",
+    header: texts.server,
+    width: "auto",
+    phone: "title",
+    cell: ({ id, name, untrusted, replay }) => (
+      <span className="flex items-center gap-2 py-2 max-sm:flex-wrap sm:w-max sm:min-w-40">
+        <EntityLink kind="service" id={id} className="font-medium">
+          {name}
+        </EntityLink>
+        {untrusted && <Badge tone="amber">{texts.untrusted}</Badge>}
+        {!replay && <Badge>{texts.noReplay}</Badge>}
+      </span>
+    ),
+  },
+  {
+    id: "health",
+    header: texts.health,
+    width: "100%",
+    phone: "detail",
+    cell: ({ last_error }) => (
+      <div className="flex flex-col gap-1 py-2">
+        {last_error === null ? <Mark state="done" label={texts.working} /> : <Mark state="failed" label={texts.failing} />}
+        {last_error && <p className="text-xs wrap-anywhere text-muted">{last_error}</p>}
+      </div>
+    ),
+  },
+  { id: "checked", header: texts.checked, width: "auto", align: "right", cell: ({ reported_at }) => <Time at={reported_at} /> },
+];
