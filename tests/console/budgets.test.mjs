@@ -34,7 +34,9 @@ test("each budget shows how much of it is used, and a name instead of an id", as
     ('user', (select id from devart.service_accounts where name = 'reports'), 5)`);
   sql(`select devart.delete_task('${task}')`);
   const service = sql("insert into devart.service_registry (name) values ('search') returning id");
-  sql(`select devart.charge_service('${service}', 2, agent_id => a.id) from devart.agents a where a.name = 'writer'`);
+  sql("select devart.create_task('New report')");
+  sql(`select devart.reserve_charge('${service}', 2, task_id => c.task_id, lease_token => c.lease_token)
+    from devart.agents a, devart.claim_next_task(a.id) c where a.name = 'writer'`);
 
   const page = await signedIn("admin", "/services?tab=budgets");
   for (const name of ["All spending", "Deleted task", "reports"]) await page.getByRole("row", { name }).waitFor();
