@@ -36,5 +36,6 @@ mod supabase;
 mod surface;
 mod tasks;
 mod telegram;
+mod tools;
 mod upgrade;
 mod workflows;

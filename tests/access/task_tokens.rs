@@ -67,6 +67,8 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.release_task('{own}', '{token}')",
     "select devart.decline_task('{own}', '{token}', 'e')",
     "select devart.append_task_logs('{own}', '{token}', array['line'])",
+    "select devart.begin_tool_call('{own}', '{token}', 't')",
+    "select devart.finish_tool_call('{own}', '{token}', (devart.begin_tool_call('{own}', '{token}', 't')).call_id)",
     "select devart.complete_task('{own}', '{token}')",
     "select devart.complete_tasks(array['{own}']::uuid[], array['{token}']::uuid[])",
     "select devart.report_task_failure('{own}', '{token}', 'e')",

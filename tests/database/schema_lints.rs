@@ -45,6 +45,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.spending_forecast devart.stops devart.stuck devart.system_settings
          devart.task_cost_summary devart.task_dependencies devart.task_events devart.task_flags
          devart.task_logs devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
+         devart.server_tools devart.tool_calls devart.tool_rules devart.tool_servers devart.tools
          devart.usage_hours devart.user_roles devart.workflow_run_progress
          devart.workflow_runs devart.workflows",
         "is the API, and no secret; who has no role is shown no row by its policies",
@@ -93,7 +94,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.confirm_step devart.decide_approval devart.end_grant devart.request_grant
-         devart.trust_task",
+         devart.approve_budget devart.trust_task",
         "refuses all but people who supervise; nobody may write decisions by hand",
     ),
     (
@@ -128,7 +129,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
-        "devart.reset_setting devart.set_setting",
+        "devart.delete_tool_rule devart.reset_setting devart.set_setting devart.set_tool_rule",
         "refuses all but admins, and checks each value",
     ),
     (

@@ -1,7 +1,7 @@
 //! A database of an earlier version, with rows in it, becomes one of this version.
 //!
 //! `0.1.0.sql.gz` is what that version's `devart schema` printed, and so on;
-//! `0.3.0.sql.gz` also has the rows that its demo left. Tests that a fresh database is
+//! those from 0.3.0 on also have the rows that the demo left. Tests that a fresh database is
 //! right say nothing of what an old one keeps: a function under an old signature would still be
 //! there, and a way around every rule that its successor got.
 
@@ -22,7 +22,8 @@ use crate::support::{Database, run_sql, snapshot};
 const ROWS: &str = include_str!("rows.sql");
 
 /// Their rows describe the schema and its defaults.
-const REWRITTEN_BY_MIGRATE: [&str; 3] = [
+const REWRITTEN_BY_MIGRATE: [&str; 4] = [
+    "devart.model_catalog",
     "devart.system_settings",
     "devart_private.idempotent_files",
     "devart_private.setting_defaults",
@@ -53,8 +54,26 @@ async fn an_upgraded_database_is_like_a_fresh_one_and_keeps_its_rows() -> Result
 
 #[tokio::test]
 async fn a_database_with_rows_of_every_feature_keeps_each_value() -> Result<()> {
+    keeps_each_value("0.3.0").await.map(drop)
+}
+
+#[tokio::test]
+async fn a_database_with_model_calls_keeps_each_value() -> Result<()> {
+    let db = keeps_each_value("0.4.0").await?;
+    let (calls, readable): (i64, i64) = sqlx::query_as(
+        "select count(*), count(*) filter (where b.request is not null and b.response is not null)
+         from devart.model_calls c left join devart.model_call_bodies(c.id) b on true
+         where c.outcome = 'succeeded'",
+    )
+    .fetch_one(&db.owner)
+    .await?;
+    assert!(calls > 0 && readable == calls, "{readable} of {calls}");
+    Ok(())
+}
+
+async fn keeps_each_value(version: &str) -> Result<Database> {
     let db = Database::empty().await?;
-    install(&mut db.session().await?, "0.3.0").await?;
+    install(&mut db.session().await?, version).await?;
     db.set("retention_days_tasks", json!(45)).await?;
     let before = snapshot::rows(&db.owner).await?;
     migrate(&db.url()).await?;
@@ -90,7 +109,7 @@ async fn a_database_with_rows_of_every_feature_keeps_each_value() -> Result<()> 
     let create = "select devart.create_task('new', required_capabilities => '{after-upgrade}')";
     sqlx::query(create).execute(&db.owner).await?;
     claim(&db.owner, agent.id).await?.context("a task to do")?;
-    Ok(())
+    Ok(db)
 }
 
 #[tokio::test]

@@ -311,6 +311,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.my_budgets()"),
+    ("devart_agent", "select devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
+        from devart.begin_tool_call('{message}', '{token}', 't') c"),
     ("devart_agent", "select devart.append_task_logs('{message}', '{token}', array['line'])"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
         from devart.tasks t where t.id = '{message}'"),
@@ -365,6 +367,19 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "update devart.tasks set is_flagged = true where title = 'open'"),
     ("authenticated", "select devart.unflag_task(t.id, 'why') from devart.tasks t where t.title = 'open'"),
     ("service_role", "delete from devart.service_registry where name = 'third'"),
+    // tools
+    ("authenticated", "select devart.delete_tool_rule((devart.set_tool_rule('s/*', 'ask')).id)"),
+    ("devart_owner", "select devart_private.report_tool_server('s', false, true, '[{\"name\": \"t\", \"effect\": \"pure\"}]', null)"),
+    ("devart_owner", "select devart_private.finish_server_call(a.call_id, 'succeeded', '{}', null, false),
+            devart_private.gateway_tools(null, k.key_id, k.key_sha256, 's')
+        from devart_private.agent_api_keys k, devart_private.begin_server_call(
+            null, k.key_id, k.key_sha256, 's', 't', '{}', '{\"connected\": true, \"hold_seconds\": 60}') b,
+            pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid)
+        where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
+    ("devart_owner", "select devart.approve_budget(devart_private.park_task(t.id, null, pg_catalog.jsonb_build_object(
+            'service_id', s.id, 'scope_id', s.id, 'needed_usd', 1), false), 2)
+        from devart.tool_servers s, devart.create_task('over budget') t"),
+    ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'over budget'"),
     // models
     ("authenticated", "select devart.add_model('gpt-4o'), devart.model_call_bodies('{agent}')"),
     ("service_role", "select devart.create_task('calls a model')"),

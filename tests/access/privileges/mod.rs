@@ -132,6 +132,16 @@ impl World {
              select id, id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where title = 'own';
              insert into devart_private.model_bodies (call_id, day, known_messages)
              select id, current_date, 0 from devart.model_calls;
+             insert into devart.tool_servers select id, 's' from devart.service_registry;
+             insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
+             insert into devart.tool_rules select id, 's/t', 'ask' from devart.tasks where title = 'own';
+             insert into devart.tool_calls (id, task_id, attempt, agent_id, tool, effect, outcome)
+             select id, id, attempt, agent_id, 't', 'once', 'failed' from devart.tasks where title = 'own';
+             select devart_private.park_task(t.id, null, jsonb_build_object(
+                 'service_id', s.id, 'scope_id', s.id, 'needed_usd', 1), false)
+             from devart.service_registry s, devart.create_task('over budget') t;
+             update devart_private.budget_waits set only_people = true;
+             update devart.approvals set id = '00000000-0000-7000-8000-00000000000c' where subject = 'budget';
              insert into devart.sandbox_uses (sandbox_id, actor, action)
              select id, 'somebody', 'logs' from devart.agent_sandboxes",
         )
@@ -588,11 +598,15 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
     ];
     let gateway = [
         "begin_model_call",
+        "begin_server_call",
         "finish_model_call",
+        "finish_server_call",
         "gateway_models",
+        "gateway_tools",
         "is_ready",
         "readiness",
         "renew_model_calls",
+        "report_tool_server",
     ];
     let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {

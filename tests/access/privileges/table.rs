@@ -876,6 +876,35 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.child_of_earlier_attempt('{own}', 'k')",
         "-++++++++++",
     ),
+    // tools
+    ("read: select from devart.tool_servers", "-+++----++-"),
+    ("read: select from devart.server_tools", "-+++----++-"),
+    ("read: select from devart.tools", "-+++----++-"),
+    ("read: select from devart.tool_rules", "-+++----++-"),
+    ("read: select from devart.tool_calls", "-++++--+++-"),
+    ("select devart.set_tool_rule('a/*', 'allow')", "---+-------"),
+    ("select devart.delete_tool_rule('{own}')", "---+-------"),
+    (
+        "select devart.begin_tool_call('{own}', '{token}', 't')",
+        "----+--+---",
+    ),
+    (
+        "select devart.finish_tool_call('{own}', '{token}', '{own}')",
+        "----+--+---",
+    ),
+    (
+        "select devart.approve_budget('00000000-0000-7000-8000-00000000000c', 2)",
+        "--++-------",
+    ),
+    (
+        "update devart.tool_rules set action = 'allow'",
+        "-----------",
+    ),
+    (
+        "update devart.server_tools set effect = 'pure'",
+        "-----------",
+    ),
+    ("delete from devart.tool_calls", "-----------"),
     // models
     ("read: select from devart.models", "-+++----++-"),
     ("read: select from devart.model_status", "-+++----++-"),

@@ -252,6 +252,28 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}", "error": "e"}"#,
         "----+--+---",
     ),
+    ("GET", "/api/tools", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/tool-rules",
+        r#"{"pattern": "a/*", "action": "ask"}"#,
+        "---+-------",
+    ),
+    ("DELETE", "/api/tool-rules/{tool_rule}", "", "---+-------"),
+    ("GET", "/api/tool-calls", "", "-+++++++++-"),
+    ("GET", "/api/tool-calls/{tool_call}", "", "-++++--+++-"),
+    (
+        "POST",
+        "/api/tasks/{own}/tool-calls",
+        r#"{"lease_token": "{token}", "tool": "t", "arguments": "{}", "occurrence": 1}"#,
+        "----+--+---",
+    ),
+    (
+        "POST",
+        "/api/tasks/{own}/tool-calls/{tool_call}/finish",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("GET", "/api/tasks/{own}/logs", "", "-++++--+++-"),
     (
         "POST",

@@ -124,6 +124,16 @@ const SINGLE: &[(&str, &str)] = &[
          returning id::text",
     ),
     (
+        "{tool_rule}",
+        "select id::text from devart.set_tool_rule('a/' || $1::uuid, 'ask')",
+    ),
+    (
+        "{tool_call}",
+        "select c.call_id::text from devart.tasks t,
+             devart.begin_tool_call(t.id, devart_private.unseal_lease_token(t.lease_token), 't') c
+         where t.id = $1",
+    ),
+    (
         "{budget}",
         "insert into devart.budgets (scope, scope_id, budget_usd) values ('user', $1, 5)
          returning id::text",

@@ -29,6 +29,7 @@ enum Scenario {
     CreateByApi,
     Budget,
     Gateway,
+    Tools,
     Deferred,
     Backlog,
     Finished,
@@ -94,6 +95,9 @@ async fn main() -> Result<()> {
     if chosen(Scenario::Gateway) {
         let litellm = arguments.litellm.as_deref();
         scenarios::gateway::run(&cluster, arguments.seconds, litellm, &mut report).await?;
+    }
+    if chosen(Scenario::Tools) {
+        scenarios::gateway::tools::run(&cluster, arguments.seconds, &mut report).await?;
     }
     if chosen(Scenario::Workflow) {
         scenarios::workflow::run(&cluster, arguments.seconds, &mut report)?;

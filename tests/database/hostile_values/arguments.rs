@@ -23,6 +23,18 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("reset_setting.key", "'retry_base_seconds'"),
     ("usage_by.groups", "'{day}'"),
     ("unflag_task.task_id", "<flagged task.id>"),
+    // tools
+    ("set_tool_rule.pattern", "'a/*'"),
+    ("set_tool_rule.action", "'ask'"),
+    ("rule_id", "<tool rule.id>"),
+    ("begin_tool_call.tool", "'t'"),
+    ("begin_tool_call.arguments", "'{}'"),
+    (
+        "finish_tool_call.call_id",
+        "(select id from devart.tool_calls where task_id = <own.id> limit 1)",
+    ),
+    ("finish_tool_call.result", "'1'"),
+    ("approve_budget.approval_id", "<budget request.id>"),
     // models
     ("add_model.provider", "'openai'"),
     ("add_model.upstream", "'gpt-4o'"),

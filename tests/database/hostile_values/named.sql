@@ -9,6 +9,15 @@ with named (kind, thing) as (
     union all
     select 'model call', jsonb_build_object('id', c.id) from devart.model_calls c
     union all
+    select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
+    union all
+    select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c
+    union all
+    select 'task with a tool call', jsonb_build_object(
+        'id', t.id, 'call_id', c.id,
+        'lease_token', devart_private.unseal_lease_token(t.lease_token))
+    from devart.tool_calls c join devart.tasks t on t.id = c.task_id
+    union all
     select 'charge', jsonb_build_object('charge_id', c.id)
     from devart.charges c where c.kind = 'settle'
     union all
@@ -47,7 +56,8 @@ with named (kind, thing) as (
     join devart.tasks t on t.id = s.task_id
     left join devart.holds h on h.task_id = t.id
     union all
-    select case a.status when 'PENDING' then 'approval' else 'approved action' end,
+    select case when a.subject = 'budget' then 'budget request'
+        when a.status = 'PENDING' then 'approval' else 'approved action' end,
         jsonb_build_object(
             'id', a.id, 'digest', encode(a.digest, 'hex'), 'key', a.key, 'task_id', t.id,
             'lease_token', devart_private.unseal_lease_token(t.lease_token),

@@ -127,6 +127,18 @@ begin
 end
 $$;
 
+-- Tools, and requests for budget
+select devart.set_tool_rule('server/tool' || n, 'ask') from generate_series(1, 30) n;
+insert into devart.tool_servers select id, name from devart.service_registry;
+insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
+select devart.begin_tool_call(t.id, devart_private.unseal_lease_token(t.lease_token), 'begun')
+from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.key = 'saved'
+where t.status = 'IN_PROGRESS';
+select devart_private.park_task((devart.create_task('over budget')).id, null,
+    jsonb_build_object('service_id', s.id, 'scope_id', s.id, 'needed_usd', 0.001), false)
+from devart.service_registry s where s.name like 'named %';
+update devart_private.budget_waits set only_people = true where not only_people;
+
 -- Models, and calls of them
 select devart.add_model('model ' || n, upstream => 'gpt-4o') from generate_series(1, 30) n;
 insert into devart.model_calls (

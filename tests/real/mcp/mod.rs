@@ -1,5 +1,7 @@
 //! `/mcp` with the official Python and npm clients, and the conformance suite.
 
+mod tool_servers;
+
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};

@@ -34,10 +34,11 @@ impl Target {
         })
     }
 
-    async fn send(&self, route: &str, body: String) -> Result<Response> {
+    pub async fn send(&self, route: &str, body: String) -> Result<Response> {
         let request = self.client.post(format!("{}{route}", self.url));
         let request = request
             .bearer_auth(&self.key)
+            .header("accept", "application/json, text/event-stream")
             .header("content-type", "application/json");
         let response = request.body(body).send().await?;
         let status = response.status();

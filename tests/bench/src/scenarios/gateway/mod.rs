@@ -3,6 +3,7 @@
 
 mod client;
 mod servers;
+pub mod tools;
 
 use std::path::Path;
 use std::time::Duration;
@@ -36,7 +37,7 @@ pub async fn run(
     cluster.sql(PREPARE)?;
     let (_, key) = cluster.register_agent("gateway bench")?;
     let provider = Server::mock_provider().await?;
-    let gateway = Server::gateway(cluster, &provider).await?;
+    let gateway = Server::gateway(cluster, &provider, None).await?;
     let length = Duration::from_secs(seconds.into());
     let (direct, through) = (Target::new(&provider, "")?, Target::new(&gateway, &key)?);
     let by_sql = |clients| Run {

@@ -29,11 +29,16 @@ impl Server {
         Self::start(command, port, "/served").await
     }
 
-    pub async fn gateway(cluster: &BenchCluster, provider: &Self) -> Result<Self> {
+    pub async fn gateway(
+        cluster: &BenchCluster,
+        provider: &Self,
+        mcp_config: Option<&Path>,
+    ) -> Result<Self> {
         let (port, mut command) = (ports::any_free()?, own_program("devart-gateway")?);
         command
             .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
             .env("GATEWAY_DATABASE_URL", cluster.gateway_url())
+            .envs(mcp_config.map(|path| ("GATEWAY_MCP_CONFIG", path)))
             .env("GATEWAY_PROVIDER_MOCK_URL", &provider.url);
         Self::start(command, port, "/readyz").await
     }
