@@ -19,6 +19,7 @@ nav:
       - guides/gateway.md
       - guides/runner.md
       - guides/mcp.md
+      - guides/tool-servers.md
       - guides/python.md
       - guides/typescript.md
       - guides/tasks.md
