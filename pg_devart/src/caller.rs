@@ -5,13 +5,13 @@
 //! Functions that run with their owner's rights still see the caller here, since the outer user is
 //! the one that SET ROLE chose.
 
+pub mod agent_status;
 mod as_devart;
 mod as_person;
 mod claims;
 mod kind;
 mod sandbox_token;
 mod session;
-pub mod standing;
 mod task_token;
 
 use pgrx::datum::Uuid;
@@ -96,7 +96,7 @@ pub fn acting() -> Result<Acting, Error> {
     let Some(claims) = agents_claims()? else {
         return Ok(Acting::ANYBODY);
     };
-    standing::check(claims.subject, claims.key_id())?;
+    agent_status::check(claims.subject, claims.key_id())?;
     let lease = claims.task_lease()?;
     if let Some(lease) = &lease {
         task_token::check(claims.subject, lease)?;
@@ -131,7 +131,7 @@ pub fn reporting_agent(requested: Option<Uuid>) -> Result<Uuid, Error> {
     let Some(claims) = agents_claims()? else {
         return itself_or(None, requested);
     };
-    standing::check_key(claims.subject, claims.key_id())?;
+    agent_status::check_key(claims.subject, claims.key_id())?;
     if claims.task_lease()?.is_some() {
         return Err(Error::Forbidden("the token is for one task"));
     }
@@ -151,7 +151,7 @@ pub fn settling() -> Result<Acting, Error> {
     if claims.task_lease()?.is_some() {
         return acting();
     }
-    standing::check_key(claims.subject, claims.key_id())?;
+    agent_status::check_key(claims.subject, claims.key_id())?;
     Ok(Acting {
         agent: Some(claims.subject),
         only_task: None,
@@ -293,7 +293,7 @@ fn my_user_id() -> Result<Option<Uuid>, ErrorReport> {
 fn my_account_id() -> Option<Uuid> {
     let claims = (kind() == Kind::Person).then(Claims::of_request)??;
     let key_id = claims.service_key_id()?;
-    standing::is_live_service_key(claims.subject, key_id).then_some(claims.subject)
+    agent_status::is_live_service_key(claims.subject, key_id).then_some(claims.subject)
 }
 
 #[pg_schema]

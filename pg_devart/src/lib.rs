@@ -7,8 +7,8 @@
 mod agents;
 mod api_keys;
 mod approvals;
-mod by_hand;
 mod caller;
+mod direct_writes;
 mod error;
 mod ids;
 mod isolation;
@@ -40,7 +40,7 @@ pgrx::pg_module_magic!(name, version);
 pub extern "C-unwind" fn _PG_init() {
     wake::init();
     if pg::worker::server_starts() {
-        tasks::asked_for::request();
+        tasks::claim_counters::request();
     }
     pg::planner::install();
 }

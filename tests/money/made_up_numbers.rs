@@ -1,5 +1,5 @@
 //! What an agent says without having asked is charged, whatever the limit, but for what no call can
-//! have cost (pg_devart/src/money/unasked.rs).
+//! have cost (pg_devart/src/money/unreserved.rs).
 
 use anyhow::Result;
 use serde_json::json;

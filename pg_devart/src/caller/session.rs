@@ -6,7 +6,7 @@
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 
-use super::standing::met;
+use super::agent_status::met;
 use crate::error::Error;
 use crate::pg::index::{Index, Key};
 

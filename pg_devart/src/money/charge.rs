@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::gate::{Admission, Ask, Purpose, Verdict};
 use super::ledger::{Entry, Place};
 use super::payer::Payer;
-use super::{answer, idempotency, unasked, usd};
+use super::{answer, idempotency, unreserved, usd};
 use crate::caller;
 use crate::error::{Error, given};
 use crate::pg::spi::{self, Session};
@@ -66,7 +66,7 @@ fn charge_service(
         };
         idempotency::once(session, owner, idempotency_key.clone(), request, || {
             if spent {
-                unasked::check("amount_usd", amount)?;
+                unreserved::check("amount_usd", amount)?;
             }
             let ask = Ask {
                 session,

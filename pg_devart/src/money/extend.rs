@@ -11,7 +11,7 @@ use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
 use super::hold::Hold;
-use super::{answer, cost, idempotency, unasked, usd};
+use super::{answer, cost, idempotency, unreserved, usd};
 use crate::caller;
 use crate::error::{Error, given};
 use crate::pg::raw_json::RawJsonb;
@@ -118,7 +118,7 @@ fn extend(
     };
     let widened = widen(session, hold, &more, ttl_seconds);
     if more.most > more.usd {
-        unasked::check("usage", widened.beyond())?;
+        unreserved::check("usage", widened.beyond())?;
     }
     let told = widened.answer(hold, &more, prices.as_ref());
     Ok((told, widened.refusal.is_none()))

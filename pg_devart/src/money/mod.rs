@@ -23,7 +23,7 @@ mod release;
 mod reserve;
 mod share;
 mod take;
-mod unasked;
+mod unreserved;
 
 pub mod claim;
 pub mod deferrals;

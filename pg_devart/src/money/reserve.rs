@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::gate::{Admission, Ask, Purpose, Verdict};
 use super::ledger::{NewHold, Place};
 use super::payer::Payer;
-use super::{answer, candidate, cost, estimate, idempotency, prices, unasked, usd};
+use super::{answer, candidate, cost, estimate, idempotency, prices, unreserved, usd};
 use crate::caller;
 use crate::error::{Error, given};
 use crate::ids;
@@ -213,7 +213,7 @@ fn check_most(ask: &Ask, admission: &Admission) -> Result<(), Error> {
     let Some(most) = admission.most(ask.cost) else {
         return Ok(());
     };
-    unasked::check("usage", most - admission.amount)
+    unreserved::check("usage", most - admission.amount)
 }
 
 /// Makes the hold for money that the gate has taken.

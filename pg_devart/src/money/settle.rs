@@ -1,5 +1,5 @@
 //! Settling: the real cost replaces the hold. It is the truth, so nothing is refused or clamped but
-//! what no call can have cost (unasked.rs), and it goes into the windows that admitted the hold,
+//! what no call can have cost (unreserved.rs), and it goes into the windows that admitted the hold,
 //! even when they are closed by now. What was presumed, as nobody had settled the hold in time, is
 //! replaced once.
 
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 use super::hold::Hold;
 use super::ledger::{Entry, Place};
-use super::{answer, budgets, cost, prices, take, unasked, usd};
+use super::{answer, budgets, cost, prices, take, unreserved, usd};
 use crate::caller::{self, Acting};
 use crate::error::{Error, given};
 use crate::pg::raw_json::RawJsonb;
@@ -193,7 +193,7 @@ fn settle(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
         true => "usage",
         false => "amount_usd",
     };
-    unasked::check(field, settlement.overage)?;
+    unreserved::check(field, settlement.overage)?;
     let settling = Settling {
         session,
         hold,

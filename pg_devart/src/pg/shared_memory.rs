@@ -7,7 +7,7 @@ use pgrx::{PgAtomic, PgLwLock, PgSqlErrorCode, PgTryBuilder, pg_sys};
 
 /// A place for atomics. No other memory of the server may have its name.
 pub const fn atomic<T>(name: &'static CStr) -> PgAtomic<T> {
-    // SAFETY: devart's names begin with "devart"; its places are in wake/shared.rs and asked_for.rs.
+    // SAFETY: devart's names begin with "devart"; see wake/shared.rs and claim_counters.rs.
     unsafe { PgAtomic::new(name) }
 }
 

@@ -17,7 +17,7 @@ use crate::pg::clock;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, statement};
-use crate::{by_hand, caller};
+use crate::{caller, direct_writes};
 
 /// The lane of tasks that require nothing; the first one that sql/incremental makes.
 const GENERAL_LANE: i32 = 1;
@@ -53,7 +53,7 @@ mod devart_private {
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
         let mut row = NewRow::of(trigger);
         check_run_at(&row);
-        by_hand::check(trigger);
+        direct_writes::check(trigger);
         request_digest::fill_in(&mut row);
         estimate::round_up(&mut row);
         set_priority(trigger, &mut row);

@@ -9,7 +9,7 @@ use super::claim_replay;
 use super::claim_round::{Round, Wanted};
 use super::claimed::{self, ClaimedTask, hands_out_tasks};
 use super::worker::{self, Worker};
-use super::{cursors, declined, in_hand};
+use super::{concurrency_limit, cursors, declined};
 use crate::caller;
 use crate::error::{Error, given};
 use crate::pg::clock;
@@ -74,7 +74,7 @@ fn claim(
         if !replayed.is_empty() {
             return Ok(begin(&worker, replayed));
         }
-        let room = in_hand::room(session, agent_id, max_tasks as usize);
+        let room = concurrency_limit::room(session, agent_id, max_tasks as usize);
         let declined = declined::by(session, agent_id);
         if room.tasks == 0 || declined.len() >= declined::TOO_MANY {
             return Ok(Vec::new());

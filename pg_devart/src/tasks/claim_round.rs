@@ -9,8 +9,8 @@ use pgrx::datum::Uuid;
 
 use super::batch;
 use super::claimed::{Claimed, ClaimedTask, claimed_columns};
+use super::fail_unclaimable::{self, Handed};
 use super::queue::{self, Picked, Search};
-use super::set_aside::{self, Handed};
 use super::worker::Worker;
 use crate::money::deferrals;
 use crate::pg::spi::{Session, statement};
@@ -131,7 +131,7 @@ impl<'a> Round<'a> {
 
     fn add(&mut self, session: &Session, worker: &Worker, task: Claimed, pick: &Picked) {
         let may_wait = self.tally.may_wait();
-        let handed = set_aside::hand_out(session, &task, worker.agent_id, may_wait);
+        let handed = fail_unclaimable::hand_out(session, &task, worker.agent_id, may_wait);
         if !matches!(handed, Handed::Back) {
             self.taken.push((pick.queue, pick.ready_at));
         }

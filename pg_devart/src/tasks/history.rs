@@ -15,7 +15,7 @@ use pgrx::prelude::*;
 
 use super::events::{self, Event};
 use super::{batch, dependents, next_mover, reports, runs, sandboxes, trust, waits};
-use crate::by_hand;
+use crate::direct_writes;
 use crate::money::retried;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
@@ -85,7 +85,7 @@ mod devart_private {
     fn tasks_after_status_change<'a>(
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
-        by_hand::check(trigger);
+        direct_writes::check(trigger);
         let (old, new) = (NewRow::replaced(trigger), NewRow::of(trigger));
         let status_of = |row: &NewRow| row.required::<Label>(c"status").parse();
         let (from, to): (TaskStatus, TaskStatus) = (status_of(&old), status_of(&new));

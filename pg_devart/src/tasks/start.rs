@@ -5,9 +5,9 @@ use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
 use super::claimed::{self, Claimed, ClaimedTask, claimed_columns, hands_out_tasks};
-use super::set_aside::{self, Handed};
+use super::fail_unclaimable::{self, Handed};
 use super::worker::{self, Worker};
-use super::{claim_replay, declined, in_hand, trust};
+use super::{claim_replay, concurrency_limit, declined, trust};
 use crate::caller;
 use crate::error::given;
 use crate::pg::raw_json::RawJsonb;
@@ -54,7 +54,7 @@ hands_out_tasks! {
                 stops::began(claimed::work(&worker, &task), &worker.stops);
                 return Ok(Some(task));
             }
-            let room = in_hand::room(session, agent_id, 1);
+            let room = concurrency_limit::room(session, agent_id, 1);
             if room.tasks == 0 || declined::keeps(session, agent_id, task_id) {
                 return Ok(None);
             }
@@ -97,7 +97,7 @@ fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
 
 /// `None` when the task's money was refused, or when it cannot be handed out.
 fn hand_out(session: &Session, started: Claimed, agent_id: Uuid) -> Option<ClaimedTask> {
-    match set_aside::hand_out(session, &started, agent_id, true) {
+    match fail_unclaimable::hand_out(session, &started, agent_id, true) {
         Handed::Out(hold_id) => {
             let trust = trust::of(session, started.task_id);
             Some(started.handed_out(trust, hold_id))

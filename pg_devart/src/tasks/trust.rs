@@ -7,7 +7,7 @@ use devart_core::status::{TaskStatus, TaskTrust};
 use pgrx::datum::{DatumWithOid, Uuid};
 use pgrx::prelude::*;
 
-use super::in_hand;
+use super::concurrency_limit;
 use crate::caller::{self, Acting};
 use crate::pg::index::{Found, Index, Key};
 use crate::pg::labels::Label;
@@ -124,15 +124,19 @@ fn read(
 /// with its token for one task, which sees nothing else. Mostly there is no such thing, as a few
 /// looks tell.
 pub fn reads_outside(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
-    let has_any =
-        |agent| in_hand::any_external(session, agent) || PAST.any(session, &[Key::equals(agent)]);
+    let has_any = |agent| {
+        concurrency_limit::any_external(session, agent) || PAST.any(session, &[Key::equals(agent)])
+    };
     agent.is_some_and(has_any)
         || (CHILDREN.any(session, &[]) && any_below(session, agent, task_ids))
 }
 
 /// Whether any task that it has in hand has such children, whose results it may read.
 fn any_below(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
-    let in_hand = agent.map_or_else(|| task_ids.to_vec(), |agent| in_hand::of(session, agent));
+    let in_hand = agent.map_or_else(
+        || task_ids.to_vec(),
+        |agent| concurrency_limit::of(session, agent),
+    );
     !CHILDREN
         .having(session, c"parent_task_id", &in_hand)
         .is_empty()

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use devart_core::capabilities;
 use pgrx::datum::Uuid;
 
-use crate::caller::standing;
+use crate::caller::agent_status;
 use crate::error::Error;
 use crate::pg::cached;
 use crate::pg::index::{Index, Key, Purpose};
@@ -61,11 +61,12 @@ impl Worker {
 /// [`Error::NotFound`] for no such agent, [`Error::Forbidden`] for one that is deactivated.
 pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
     let agent = AGENTS.first_by_now(session, &[Key::equals(agent_id)], |found| {
-        (!standing::is_deactivated(found)).then(|| found.required::<Vec<String>>(c"capabilities"))
+        (!agent_status::is_deactivated(found))
+            .then(|| found.required::<Vec<String>>(c"capabilities"))
     });
     let capabilities = agent
         .ok_or_else(|| Error::not_found("agent_id", format!("names no agent: {agent_id}")))?
-        .ok_or(standing::DEACTIVATED)?;
+        .ok_or(agent_status::DEACTIVATED)?;
     let settings = settings::current(session);
     Ok(Worker {
         agent_id,

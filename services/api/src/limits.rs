@@ -11,14 +11,14 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::account_attempts::AccountAttempts;
-use crate::broker_door::PresentedLogin;
+use crate::broker_auth::PresentedLogin;
 use crate::config::LimitArgs;
 use crate::error::{ApiError, ApiResult};
 use crate::intake::body::Bounds;
-use crate::intake::body_room::BodyRoom;
-use crate::intake::delivery_rooms::DeliveryRooms;
+use crate::intake::body_quota::BodyQuota;
+use crate::intake::webhook_quotas::WebhookQuotas;
+use crate::keyed_semaphore::KeyedSemaphore;
 use crate::password;
-use crate::turns::Turns;
 
 /// Keys that have been quiet for long enough are forgotten this often.
 const FORGET_INTERVAL: Duration = Duration::from_secs(60);
@@ -57,20 +57,20 @@ pub struct Limits {
     /// Of agents that were let in there.
     broker_connections: DefaultKeyedRateLimiter<Uuid>,
     /// Requests of people.
-    pub people: Turns<Uuid>,
+    pub people: KeyedSemaphore<Uuid>,
     /// Requests of agents.
-    pub agents: Turns<Uuid>,
+    pub agents: KeyedSemaphore<Uuid>,
     /// Those with a token for one task, by task. They take a turn of their agent's, too.
-    pub task_tokens: Turns<Uuid>,
+    pub task_tokens: KeyedSemaphore<Uuid>,
     /// Requests that last, each of which holds a connection from its client for as long: claims that
     /// wait for tasks; commands, logs and files of sandboxes.
-    pub lasting: Turns<Uuid>,
+    pub lasting: KeyedSemaphore<Uuid>,
     /// Searches.
-    pub searches: Turns<Uuid>,
+    pub searches: KeyedSemaphore<Uuid>,
     /// Bodies of deliveries, whose senders are not known yet.
-    pub deliveries: DeliveryRooms,
+    pub deliveries: WebhookQuotas,
     /// Bodies of those who want to log in.
-    pub sign_ins: BodyRoom,
+    pub sign_ins: BodyQuota,
 }
 
 impl Limits {
@@ -90,13 +90,16 @@ impl Limits {
             mails_to: AccountAttempts::new(args.mails_per_account, 60 * MINUTE),
             broker_logins: RateLimiter::keyed(Quota::per_minute(args.broker_logins_per_agent)),
             broker_connections: RateLimiter::keyed(broker_connections(args)),
-            people: Turns::new(args.requests_at_once_per_person.get(), patience),
-            agents: Turns::new(requests_at_once_per_agent, patience),
-            task_tokens: Turns::new(requests_at_once_per_task_token, patience),
-            lasting: Turns::new(client_connections.div_ceil(LASTING_SHARE).max(1), patience),
-            searches: Turns::new(SEARCHES_AT_ONCE, patience),
-            deliveries: DeliveryRooms::default(),
-            sign_ins: BodyRoom::new(SIGN_INS_AT_ONCE, Bounds::SIGN_IN),
+            people: KeyedSemaphore::new(args.requests_at_once_per_person.get(), patience),
+            agents: KeyedSemaphore::new(requests_at_once_per_agent, patience),
+            task_tokens: KeyedSemaphore::new(requests_at_once_per_task_token, patience),
+            lasting: KeyedSemaphore::new(
+                client_connections.div_ceil(LASTING_SHARE).max(1),
+                patience,
+            ),
+            searches: KeyedSemaphore::new(SEARCHES_AT_ONCE, patience),
+            deliveries: WebhookQuotas::default(),
+            sign_ins: BodyQuota::new(SIGN_INS_AT_ONCE, Bounds::SIGN_IN),
         }
     }
 

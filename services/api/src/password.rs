@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use uuid::Uuid;
 
 use crate::error::{ApiError, ApiResult};
-use crate::turns::{Turn, Turns};
+use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
 
 /// How long somebody waits for a core.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -27,7 +27,8 @@ static TURNS_OF_STRANGERS: LazyLock<Semaphore> =
     LazyLock::new(|| Semaphore::new(cores_for_passwords().div_ceil(2)));
 
 /// An owner takes one of these first.
-static TURNS_OF_ACCOUNTS: LazyLock<Turns<Uuid>> = LazyLock::new(|| Turns::new(1, PATIENCE));
+static TURNS_OF_ACCOUNTS: LazyLock<KeyedSemaphore<Uuid>> =
+    LazyLock::new(|| KeyedSemaphore::new(1, PATIENCE));
 
 /// Whose turn a password takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,7 +85,7 @@ async fn in_turn<T: Send + 'static>(
 
 /// What somebody holds while their password is looked at.
 struct Held {
-    _of_account: Option<Turn>,
+    _of_account: Option<KeyedPermit>,
     _of_strangers: Option<SemaphorePermit<'static>>,
     _core: SemaphorePermit<'static>,
 }

@@ -1,7 +1,7 @@
 //! Nothing is served from a schema that is not this program's.
 //!
 //! The process starts without a database, and ends if the first thing that it hears of one is that
-//! its schema is another (`devart_kit::first_answer`). Once it has served it stays: with a newer
+//! its schema is another (`devart_kit::startup_check`). Once it has served it stays: with a newer
 //! schema it goes on, and with an older one only health is answered, with the reason, until the
 //! schema is there again.
 

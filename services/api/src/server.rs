@@ -8,8 +8,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use devart_kit::config::comma_separated;
 use devart_kit::connections::{self, Door, Tls};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::listener::{Listener, Wakeups};
+use devart_kit::startup_check::StartupCheck;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
@@ -17,10 +17,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::app;
 use crate::config::Config;
+use crate::email::deliver_letters;
 use crate::error::ApiError;
 use crate::http::{cors, security_headers};
 use crate::pools;
-use crate::post::deliver_letters;
 use crate::state::AppState;
 
 /// Fires when tasks became claimable.
@@ -58,7 +58,7 @@ pub async fn serve(
     })?;
     let listener = Listener::spawn(listening, shutdown.clone());
     let wakeups = listener.subscribe(TASKS_CHANNEL);
-    tokio::spawn(Arc::clone(&state.waiting_room).serve(wakeups, shutdown.clone()));
+    tokio::spawn(Arc::clone(&state.long_poll).serve(wakeups, shutdown.clone()));
     let embeddings = listener.subscribe(KNOWLEDGE_CHANNEL);
     tokio::spawn(tell(state.clone(), embeddings, |state| &state.embedded));
     let sandboxes = listener.subscribe(SANDBOXES_CHANNEL);
@@ -67,7 +67,7 @@ pub async fn serve(
     }));
     let letters = tokio::spawn(deliver_letters(state.clone(), listener, shutdown.clone()));
     Arc::clone(&state.limits).forget_quiet_keys(shutdown.clone());
-    let first_answer = FirstAnswer::ask(state.pools.readiness.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(state.pools.readiness.clone(), &shutdown);
     tokio::spawn(keep_asking_for_the_schema(state.clone()));
     if !config.maintain_interval.is_zero() {
         let (state, shutdown) = (state.clone(), shutdown.clone());
@@ -102,7 +102,7 @@ pub async fn serve(
     }
     // It has been told to stop, too; what it cannot finish comes back.
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, letters).await;
-    let outcome = first_answer.outcome().await;
+    let outcome = startup_check.outcome().await;
     state.pools.close().await;
     tracing::info!("stopped");
     outcome.map_err(anyhow::Error::from)

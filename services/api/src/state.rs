@@ -14,19 +14,19 @@ use secrecy::SecretString;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-use crate::broker_door::BrokerDoor;
+use crate::broker_auth::BrokerAuth;
 use crate::config::Config;
 use crate::console::Console;
 use crate::error::{ApiError, ApiResult};
 use crate::issuer::Issuer;
 use crate::limits::Limits;
+use crate::long_poll::LongPoll;
 use crate::maintenance::Maintenance;
 use crate::pools::Pools;
 use crate::postgrest::Postgrest;
-use crate::realtime_door::RealtimeDoor;
-use crate::sandbox_door::SandboxDoor;
+use crate::realtime_proxy::RealtimeProxy;
+use crate::sandbox_proxy::SandboxProxy;
 use crate::schema_gate::SchemaGate;
-use crate::waiting_room::WaitingRoom;
 
 /// A cheap handle on everything a handler may need.
 #[derive(Clone)]
@@ -46,18 +46,18 @@ pub struct Shared {
     pub github_secrets: Vec<SecretString>,
     /// None where Supabase Auth issues sessions.
     issuer: Option<Issuer>,
-    pub broker: BrokerDoor,
+    pub broker: BrokerAuth,
     pub console: Arc<Console>,
     /// None where there is no realtime of ours: Supabase has its own.
-    pub realtime: Option<RealtimeDoor>,
+    pub realtime: Option<RealtimeProxy>,
     /// None without `API_POSTGREST_URL`.
     pub postgrest: Option<Postgrest>,
     /// Where agents reach the model gateway, without `/v1`.
     pub gateway_url: Option<String>,
     /// None where no runner of sandboxes is set up.
-    sandboxes: Option<SandboxDoor>,
+    sandboxes: Option<SandboxProxy>,
     pub request_timeout: Duration,
-    pub waiting_room: Arc<WaitingRoom>,
+    pub long_poll: Arc<LongPoll>,
     /// Notified when what somebody searches for was embedded.
     pub embedded: Notify,
     /// Notified when sandboxes began to run, or ended.
@@ -92,7 +92,7 @@ impl AppState {
         // Each takes two descriptors; and other requests keep half of the connections.
         let websockets = (connections / 2).min(descriptors / 4);
         let realtime = match config.embedded_issuer() {
-            true => RealtimeDoor::new(&config.realtime_url, websockets)?,
+            true => RealtimeProxy::new(&config.realtime_url, websockets)?,
             false => None,
         };
         let places = Places::new(
@@ -115,14 +115,14 @@ impl AppState {
                 .embedded_issuer()
                 .then(|| Issuer::new(config))
                 .transpose()?,
-            broker: BrokerDoor::new(&config.broker_secret, &config.broker_vhost),
+            broker: BrokerAuth::new(&config.broker_secret, &config.broker_vhost),
             console: Arc::new(Console::new(config)?),
             realtime,
             postgrest: Postgrest::new(&config.postgrest_url)?,
             gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
-            sandboxes: SandboxDoor::new(&config.sandbox_url, &config.sandbox_secret)?,
+            sandboxes: SandboxProxy::new(&config.sandbox_url, &config.sandbox_secret)?,
             request_timeout: config.request_timeout,
-            waiting_room: Arc::default(),
+            long_poll: Arc::default(),
             embedded: Notify::new(),
             sandbox_changed: Notify::new(),
             claim_slots: Semaphore::new(config.concurrent_claims.max(1)),
@@ -146,7 +146,7 @@ impl Shared {
     ///
     /// # Errors
     /// 409 where no such place is set up: trying again does not help.
-    pub fn sandboxes(&self) -> ApiResult<&SandboxDoor> {
+    pub fn sandboxes(&self) -> ApiResult<&SandboxProxy> {
         self.sandboxes.as_ref().ok_or_else(|| {
             let detail = "no sandbox runner is configured: API_SANDBOX_URL is not set";
             ApiError::new(StatusCode::CONFLICT, "wrong_state", detail)

@@ -37,8 +37,8 @@ use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
 use devart_kit::endpoint::{self, ReadyCheck};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -84,7 +84,7 @@ pub async fn serve(
     });
     let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
@@ -107,7 +107,7 @@ pub async fn serve(
     gateway.tasks.close();
     gateway.tasks.wait().await;
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 

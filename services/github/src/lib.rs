@@ -10,16 +10,16 @@
 //! a hidden marker. So a message that comes twice changes nothing, and nothing is remembered here.
 
 mod access;
+mod code_fence;
 pub mod config;
 mod diff;
-mod fence;
 mod files;
 mod github;
 mod health;
-mod just_made;
 mod limit;
 mod markdown;
 mod pull;
+mod recent_ids;
 mod refusal;
 mod repository;
 mod store;

@@ -1,6 +1,6 @@
 //! Texts for GitHub, which takes so many characters and no more.
 
-use crate::fence::{Fence, fences};
+use crate::code_fence::{Fence, fences};
 
 /// In characters for a comment or a review, in bytes for the summary of a check.
 pub const LONGEST: usize = 65_535;

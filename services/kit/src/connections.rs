@@ -4,12 +4,12 @@
 //! by the side door, where health is answered and nothing else: there is room for a few, and the
 //! eldest gives way. So a probe is answered while others hold every place.
 
+mod header_errors;
 mod lingering;
-mod patient;
-mod placed;
+mod permit;
 mod tls;
-mod watched;
-mod worded;
+mod tracked_body;
+mod write_timeout;
 
 use std::collections::{HashMap, VecDeque};
 use std::convert::Infallible;
@@ -35,12 +35,12 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tower::Service;
 
+use header_errors::{HeaderErrors, Words};
 use lingering::Lingering;
-use patient::Patient;
-use placed::Placed;
+use permit::WithPermit;
 pub use tls::Tls;
-use watched::Watched;
-use worded::{Worded, Words};
+use tracked_body::TrackedBody;
+use write_timeout::WriteTimeout;
 
 /// Files that are no connections from clients: those to the database, log, libraries.
 const OTHER_DESCRIPTORS: usize = 200;
@@ -119,7 +119,7 @@ impl Door {
             return Ok((self.turned_away)());
         }
         let (head, body) = request.into_parts();
-        let (body, end) = Watched::new(body);
+        let (body, end) = TrackedBody::new(body);
         let mut request = Request::from_parts(head, Body::new(body));
         request.extensions_mut().insert(ConnectInfo(peer));
         let mut answer = self.router.call(request).await?;
@@ -282,8 +282,8 @@ impl Connection {
         };
         // An answer consists of a head and a body, which must not wait for each other.
         let _ = stream.set_nodelay(true);
-        let stream = Lingering::new(Patient::new(stream, times.write));
-        let stream = Placed::new(stream, place);
+        let stream = Lingering::new(WriteTimeout::new(stream, times.write));
+        let stream = WithPermit::new(stream, place);
         let Some(tls) = &self.door.tls else {
             return self.answer(stream, times, at_side_door).await;
         };
@@ -298,7 +298,7 @@ impl Connection {
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let stream = Worded::new(stream, self.door.unreadable);
+        let stream = HeaderErrors::new(stream, self.door.unreadable);
         let heard = CancellationToken::new();
         let (door, peer, hears) = (self.door.clone(), self.peer, heard.clone());
         let answer = service_fn(move |request: Request<Incoming>| {

@@ -1,11 +1,11 @@
 //! The door to Postgres: one pool per process, one role per transaction.
 
 mod caller;
+mod last_failure;
+mod liveness;
 mod login;
 mod one_trip;
-mod patience;
-mod pulse;
-mod suspicion;
+mod timeouts;
 mod transaction;
 
 use std::time::Duration;
@@ -21,9 +21,9 @@ use crate::config::{PoolArgs, Pooler};
 use crate::listener::Listener;
 
 pub use caller::{AsCaller, Caller, Role};
+pub use liveness::{Asking, Pulse};
 pub use one_trip::OneTrip;
-use patience::Patience;
-pub use pulse::{Asking, Pulse};
+use timeouts::Timeouts;
 pub use transaction::{Transaction, begin, begin_as};
 
 /// A connection idle for longer is tried before it is handed out. Busy ones are not, unless another
@@ -39,7 +39,7 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// every service works under.
 ///
 /// Behind a pooler (`args.pooler`) no session is ours: limits are set in each transaction
-/// (`patience`), and no statement stays prepared.
+/// (`timeouts`), and no statement stays prepared.
 ///
 /// # Errors
 /// When the URL is not a Postgres URL, or has a password that anybody could log in with.
@@ -87,7 +87,7 @@ fn direct_options(
         ("statement_timeout", statement_timeout.as_str()),
         (
             "idle_in_transaction_session_timeout",
-            patience::FORGOTTEN_TRANSACTION_TIMEOUT,
+            timeouts::FORGOTTEN_TRANSACTION_TIMEOUT,
         ),
         // Our statements read a few rows: compiling one takes longer than running it.
         ("jit", "off"),
@@ -111,17 +111,17 @@ pub fn lazy_pool(options: PgConnectOptions, args: &PoolArgs) -> PgPool {
         .test_before_acquire(false)
         .before_acquire(|connection, meta| {
             Box::pin(async move {
-                if meta.idle_for > TEST_AFTER_IDLE || suspicion::falls_on(meta.idle_for) {
+                if meta.idle_for > TEST_AFTER_IDLE || last_failure::falls_on(meta.idle_for) {
                     let tested = timeout(TEST_TIMEOUT, connection.ping()).await;
                     tested
-                        .unwrap_or_else(|_| Err(patience::silence()))
-                        .inspect_err(|_| suspicion::raise())?;
+                        .unwrap_or_else(|_| Err(timeouts::silence()))
+                        .inspect_err(|_| last_failure::raise())?;
                 }
                 Ok(true)
             })
         })
         .connect_lazy_with(options);
-    Patience::new(args).note(&pool);
+    Timeouts::new(args).note(&pool);
     pool
 }
 
@@ -168,8 +168,8 @@ where
     loop {
         match attempt().await {
             // Whoever met silence has waited long enough.
-            Err(error) if is_connection_error(&error) && !patience::is_silence(&error) => {
-                suspicion::raise();
+            Err(error) if is_connection_error(&error) && !timeouts::is_silence(&error) => {
+                last_failure::raise();
                 if attempts_left == 0 {
                     return Err(error);
                 }

@@ -1,7 +1,7 @@
 //! Letters to people, by SMTP.
 
 mod address;
-mod letter;
+mod template;
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use secrecy::{ExposeSecret, SecretString};
 use crate::http_client::install_ring;
 use crate::strong_secret::require_password;
 pub use address::address;
-pub use letter::{Letter, Mail};
+pub use template::{Letter, Mail};
 
 /// How long the mail server may keep us waiting.
 const PATIENCE: Duration = Duration::from_secs(20);

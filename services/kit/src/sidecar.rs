@@ -16,10 +16,10 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::config::{PoolArgs, TelemetryArgs};
 use crate::db::{self, Database};
 use crate::endpoint::{self, ReadyCheck};
-use crate::first_answer::FirstAnswer;
 use crate::health::database_problem;
 use crate::http_client::install_ring;
 use crate::outbox::{self, OutboxHandler, OutboxOptions};
+use crate::startup_check::StartupCheck;
 use crate::{memory, shutdown, telemetry};
 
 /// A claim that was not answered for longer is no usual one.
@@ -97,9 +97,9 @@ impl Sidecar {
     where
         F: Future<Output = anyhow::Result<()>>,
     {
-        let first_answer = FirstAnswer::ask(self.database.pool.clone(), &self.shutdown);
+        let startup_check = StartupCheck::ask(self.database.pool.clone(), &self.shutdown);
         let outcome = work(self).await;
-        first_answer.outcome().await?;
+        startup_check.outcome().await?;
         outcome
     }
 

@@ -10,7 +10,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::keeper::open_gate;
+use crate::agent_sandbox::open_gate;
 use crate::refusal::in_words;
 
 /// What carries these labels is a sandbox of devart's. Nothing else is looked at, or touched.

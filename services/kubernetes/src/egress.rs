@@ -13,9 +13,9 @@ use kube::Api;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
+use crate::cluster_addresses::is_api;
 use crate::network::{exceptions, is_of_machine};
 use crate::refusal::in_words;
-use crate::surroundings::is_api;
 
 /// What a sandbox may reach.
 #[derive(Debug, Default)]

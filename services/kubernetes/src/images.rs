@@ -22,7 +22,7 @@ use uuid::Uuid;
 use crate::cluster::COMPONENT;
 use crate::manifest::{CONTAINER, isolate};
 use crate::pod::SeenPod;
-use crate::small_pod::small_pod;
+use crate::probe_pod::small_pod;
 
 /// The label of the pods by which images are looked at. They are no sandboxes.
 pub const LOOK: &str = "devart/look-at-image";

@@ -16,26 +16,26 @@
 //! A program without a library: with the extension cargo compiles all libraries, and only who has a
 //! cluster needs this, and the clients that it stands on.
 
+mod agent_sandbox;
+mod cache;
 mod cluster;
+mod cluster_addresses;
 mod config;
 mod egress;
 mod exec;
-mod ground;
 mod images;
-mod keeper;
 mod logs;
 mod manifest;
 mod network;
 mod network_probe;
 mod notes;
+mod ownership;
 mod pod;
 mod policies;
+mod prerequisites;
+mod probe_pod;
 mod refusal;
 mod runner;
-mod sight;
-mod signature;
-mod small_pod;
-mod surroundings;
 mod user_namespaces;
 mod watched;
 
@@ -47,11 +47,11 @@ use devart_kit::sandbox;
 use devart_kit::sidecar::Sidecar;
 use tokio_util::task::AbortOnDropHandle;
 
+use cache::Cache;
 use cluster::Cluster;
 use config::Config;
-use ground::Ground;
+use prerequisites::Prerequisites;
 use runner::Kubernetes;
-use sight::Sight;
 
 /// The process, from its settings to its orderly end.
 ///
@@ -72,8 +72,8 @@ async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
     let cluster = Cluster::new(login, config.namespace())
         .context("no connection to the cluster can be prepared")?;
     let pool = sidecar.database.pool.clone();
-    let ground = Arc::new(Ground::new(cluster.clone(), pool, config));
-    let sight = Arc::new(Sight::new());
+    let ground = Arc::new(Prerequisites::new(cluster.clone(), pool, config));
+    let sight = Arc::new(Cache::new());
     let tending = Arc::clone(&ground).tend();
     let _tending = AbortOnDropHandle::new(tokio::spawn(tending));
     let _watching = sight.watch(&cluster);

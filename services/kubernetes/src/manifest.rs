@@ -6,9 +6,9 @@ use devart_kit::sandbox::inside::{IDENTITY, WORK, environment};
 use devart_kit::sandbox::{Desired, Resources};
 use serde_json::{Value, json};
 
+use crate::agent_sandbox;
 use crate::cluster::{COMPONENT, EGRESS, GENERATION, RESUMED};
 use crate::egress::Reach;
-use crate::keeper;
 
 /// The name of the one container.
 pub const CONTAINER: &str = "sandbox";
@@ -84,7 +84,7 @@ impl Manifest<'_> {
 
     /// Who makes that pod and keeps it there, in clusters that have such.
     pub fn keeper(&self) -> Value {
-        keeper::manifest(&self.metadata(true), &self.pod())
+        agent_sandbox::manifest(&self.metadata(true), &self.pod())
     }
 
     fn container(&self) -> Value {

@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{COMPONENT, Cluster};
+use crate::probe_pod::small_pod;
 use crate::refusal::in_words;
-use crate::small_pod::small_pod;
 
 /// The pod that may reach nobody, and the one that may reach everybody, with its policy.
 const CONFINED: &str = "devart-network-probe";

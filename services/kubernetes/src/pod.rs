@@ -11,9 +11,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::agent_sandbox::has_gate;
 use crate::cluster::{RESUMED, generation};
 use crate::images::LOOK;
-use crate::keeper::has_gate;
 use crate::manifest::CONTAINER;
 
 /// An image of which its registry says for so long that it has none is not about to come. Whatever
@@ -376,7 +376,7 @@ mod tests {
 
     #[test]
     fn a_pod_at_its_gate_is_there_and_runs_nothing() {
-        let spec = crate::keeper::manifest(&json!({}), &json!({"spec": {"containers": []}}));
+        let spec = crate::agent_sandbox::manifest(&json!({}), &json!({"spec": {"containers": []}}));
         let pod = json!({"metadata": {}, "spec": spec["spec"]["podTemplate"]["spec"]});
         let pod: Pod = serde_json::from_value(pod).expect("a pod");
         let pod = SeenPod::from(pod);

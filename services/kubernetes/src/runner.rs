@@ -14,17 +14,17 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
+use crate::agent_sandbox::{Keeper, SeenKeeper};
+use crate::cache::{Cache, without_pod};
 use crate::cluster::{Cluster, Kind};
 use crate::egress::Reach;
 use crate::exec;
-use crate::ground::{Found, Ground, Volumes};
 use crate::images::{self, Image, Looks};
-use crate::keeper::{Keeper, SeenKeeper};
 use crate::logs;
 use crate::manifest::Manifest;
+use crate::ownership::Ownership;
 use crate::pod::SeenPod;
-use crate::sight::{Sight, without_pod};
-use crate::signature::Signature;
+use crate::prerequisites::{Found, Prerequisites, Volumes};
 use crate::watched::Watched;
 
 /// For the cluster to answer at the start.
@@ -37,9 +37,9 @@ const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes 
 /// The namespace, as a place where sandboxes run.
 pub struct Kubernetes {
     cluster: Cluster,
-    ground: Arc<Ground>,
-    sight: Arc<Sight>,
-    signature: Signature,
+    ground: Arc<Prerequisites>,
+    sight: Arc<Cache>,
+    signature: Ownership,
     looks: Looks,
     longest_life: Duration,
 }
@@ -47,12 +47,12 @@ pub struct Kubernetes {
 impl Kubernetes {
     pub fn new(
         cluster: Cluster,
-        ground: Arc<Ground>,
-        sight: Arc<Sight>,
+        ground: Arc<Prerequisites>,
+        sight: Arc<Cache>,
         longest_life: Duration,
     ) -> Self {
         Self {
-            signature: Signature::new(cluster.clone()),
+            signature: Ownership::new(cluster.clone()),
             looks: Looks::default(),
             cluster,
             ground,

@@ -14,9 +14,9 @@ use tokio::task::JoinHandle;
 use tokio::time::{interval, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::greeting;
 use crate::publisher::Publisher;
 use crate::queue_type::QueueType;
+use crate::server_version;
 use crate::topology::Topology;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ pub struct Broker {
 
 impl Broker {
     async fn connect(address: &AMQPUri, confirm_timeout: Duration) -> anyhow::Result<Self> {
-        let version = greeting::version(address).await?;
+        let version = server_version::version(address).await?;
         let properties =
             ConnectionProperties::default().with_connection_name("devart-rabbitmq".into());
         let connection = Arc::new(Connection::connect_uri(address.clone(), properties).await?);

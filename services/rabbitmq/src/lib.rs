@@ -6,15 +6,15 @@ pub mod config;
 mod connection;
 mod deletions;
 mod failure;
-mod greeting;
 mod handler;
 mod lanes;
 mod message;
 mod priority;
+mod probe_channel;
 mod publisher;
-mod questions;
 mod queue_type;
 mod route;
+mod server_version;
 mod topology;
 
 use devart_kit::sidecar::Sidecar;

@@ -19,7 +19,7 @@ use lapin::types::FieldTable;
 use lapin::uri::AMQPUri;
 
 use crate::failure::is_not_found;
-use crate::questions::Questions;
+use crate::probe_channel::ProbeChannel;
 use crate::queue_type::QueueType;
 use crate::route::Route;
 
@@ -47,7 +47,7 @@ pub struct Topology {
     /// Queues that have been there.
     known: Mutex<HashMap<String, Known>>,
     /// Held while looking: of many messages for a queue, the first one does it.
-    looking: tokio::sync::Mutex<Questions>,
+    looking: tokio::sync::Mutex<ProbeChannel>,
     /// When the broker last answered whoever looked.
     answered_at: Mutex<Instant>,
 }
@@ -57,7 +57,7 @@ impl Topology {
         Self {
             queues,
             known: Mutex::default(),
-            looking: tokio::sync::Mutex::new(Questions::to(address)),
+            looking: tokio::sync::Mutex::new(ProbeChannel::to(address)),
             answered_at: Mutex::new(Instant::now()),
         }
     }
@@ -100,7 +100,7 @@ impl Topology {
     }
 
     /// Makes the route's last queue, or finds it as we would make it; false when it is otherwise.
-    async fn make_unseen(&self, looking: &mut Questions, route: &Route) -> lapin::Result<bool> {
+    async fn make_unseen(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<bool> {
         match self.declare(looking, route).await {
             Ok(()) => {
                 self.known().entry(route.queue()).or_default().certain = true;
@@ -120,7 +120,7 @@ impl Topology {
         self.look(&mut looking, route).await
     }
 
-    async fn look(&self, looking: &mut Questions, route: &Route) -> lapin::Result<Found> {
+    async fn look(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<Found> {
         let found = match self.find(looking, route).await? {
             Some(messages) => Found::Existing { messages },
             None => {
@@ -205,7 +205,7 @@ impl Topology {
     }
 
     /// How many messages wait in the queue; none when it or its exchange is missing.
-    async fn find(&self, looking: &mut Questions, route: &Route) -> lapin::Result<Option<u32>> {
+    async fn find(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<Option<u32>> {
         let channel = looking.take().await?;
         let peeked = Self::peek(&channel, route).await;
         *self.answered_at() = Instant::now();
@@ -231,7 +231,7 @@ impl Topology {
         establish(channel, route, exchange, queue, FieldTable::default()).await
     }
 
-    async fn declare(&self, looking: &mut Questions, route: &Route) -> lapin::Result<()> {
+    async fn declare(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<()> {
         let channel = looking.take().await?;
         let queue = QueueDeclareOptions {
             durable: true,

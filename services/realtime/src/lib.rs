@@ -10,6 +10,7 @@
 //! Nothing is kept: whoever may have missed something is told so, and fetches again.
 //! Why it is so: docs/design/realtime.md.
 
+mod access_changes;
 mod as_caller;
 mod backlog;
 mod client;
@@ -23,7 +24,6 @@ mod protocol;
 mod queue;
 mod registry;
 mod snapshot;
-mod standing;
 mod table;
 mod viewer;
 mod wal;
@@ -37,8 +37,8 @@ use devart_kit::auth::Verifier;
 use devart_kit::config::{PoolArgs, comma_separated};
 use devart_kit::connections::{self, Door, Places};
 use devart_kit::endpoint::{self, ReadyCheck};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors, memory};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -109,7 +109,7 @@ pub async fn serve(
         clients: TaskTracker::new(),
         shutdown: shutdown.clone(),
     });
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
     let ready = ready_check(pool, state, shutdown.clone());
     listen(&config, metrics, ready, Arc::clone(&shared)).await?;
     shared.clients.close();
@@ -118,7 +118,7 @@ pub async fn serve(
         tracing::warn!("some clients did not hear that the service stops");
     }
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 

@@ -11,9 +11,10 @@
 //! Nothing outlives this process: the first process in a sandbox ends when its runner hangs up, and
 //! the kernel ends it when its runner was killed.
 
+mod bubblewrap;
+mod cgroup;
 pub mod config;
 mod egress;
-mod group;
 mod image;
 pub mod inside;
 mod log;
@@ -23,8 +24,7 @@ mod own_program;
 mod processes;
 mod proxy;
 mod sandbox;
-mod unrest;
-mod walls;
+mod suspension;
 mod wire;
 
 use anyhow::Context;

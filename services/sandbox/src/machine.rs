@@ -19,14 +19,14 @@ use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 use uuid::Uuid;
 
-use crate::group::Groups;
+use crate::bubblewrap::Bubblewrap;
+use crate::cgroup::Groups;
 use crate::image::Image;
 use crate::inside::Limits;
 use crate::memory;
 use crate::own_program::OwnProgram;
 use crate::processes::Processes;
 use crate::sandbox::{End, Sandbox};
-use crate::walls::Walls;
 
 /// How often the processes of sandboxes are looked at.
 const LOOK: Duration = Duration::from_millis(500);
@@ -85,7 +85,7 @@ impl Machine {
         let resources = &desired.resources;
         let group = self.groups.as_ref();
         let group = group.map(|it| it.make(desired.id, resources)).transpose()?;
-        let walls = Walls {
+        let walls = Bubblewrap {
             image: &image,
             program: &self.program,
             disk_bytes: bytes(resources.disk_mib).min(memory::most_for_files()),

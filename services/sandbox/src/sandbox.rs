@@ -23,10 +23,10 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 use uuid::Uuid;
 
-use crate::group::Group;
+use crate::cgroup::Group;
 use crate::log::{Log, Logged};
 use crate::processes::{Process, Processes};
-use crate::unrest::Unrest;
+use crate::suspension::SuspensionMonitor;
 use crate::wire::{self, END, Order, PROXY, READY, RUN};
 use crate::{memory, proxy};
 
@@ -61,7 +61,7 @@ pub struct Sandbox {
     control: UnixStream,
     log: Arc<Log>,
     wish: watch::Sender<Wish>,
-    unrest: Mutex<Unrest>,
+    unrest: Mutex<SuspensionMonitor>,
     /// What became of it.
     end: watch::Sender<Option<End>>,
     /// It goes with the sandbox.
@@ -264,7 +264,7 @@ impl Sandbox {
     fn hold_still(&self, own: &[&Process]) {
         let mut unrest = self.unrest.lock().unwrap_or_else(PoisonError::into_inner);
         if !self.wish.borrow().is_suspended {
-            *unrest = Unrest::default();
+            *unrest = SuspensionMonitor::default();
             return;
         }
         let running = own.iter().filter(|it| !it.is_stopped);

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use crate::bot::Bot;
 use crate::chats::Chats;
 use crate::message::{Message, Place};
-use crate::news::News;
+use crate::notification::Notification;
 use crate::people::{People, Shown};
 use crate::wording;
 
@@ -63,9 +63,9 @@ impl Alerts {
 
 impl OutboxHandler for Alerts {
     const TOPIC: &'static str = "telegram.alert";
-    type Message = News;
+    type Message = Notification;
 
-    async fn handle(&self, delivery: Delivery<News>) -> Result<(), HandlerError> {
+    async fn handle(&self, delivery: Delivery<Notification>) -> Result<(), HandlerError> {
         let id = delivery.id;
         match &self.way {
             Some(way) => way.deliver(id, delivery.message).await,
@@ -82,39 +82,39 @@ impl OutboxHandler for Alerts {
     }
 }
 
-fn log(id: i64, news: &News) {
+fn log(id: i64, news: &Notification) {
     match news {
-        News::Alert(alert) => {
+        Notification::Alert(alert) => {
             let line = wording::of(alert).to_string().replace('\n', "; ");
             tracing::info!(id, "alert {id}, not sent to any chat: {line}");
         }
-        News::Question { approval_id, .. } => {
+        Notification::Question { approval_id, .. } => {
             tracing::info!(
                 id,
                 "approval {approval_id} is pending, not sent to any chat"
             );
         }
-        News::QuestionChanged { .. } | News::Answer { .. } => {}
+        Notification::QuestionChanged { .. } | Notification::Answer { .. } => {}
     }
 }
 
 impl Way {
-    async fn deliver(&self, id: i64, news: News) -> Result<(), HandlerError> {
+    async fn deliver(&self, id: i64, news: Notification) -> Result<(), HandlerError> {
         match news {
-            News::Alert(alert) => {
+            Notification::Alert(alert) => {
                 let message = Message::text(wording::of(&alert).markdown());
                 self.tell_all(id, &ForAll::Message(message)).await
             }
-            News::Question {
+            Notification::Question {
                 approval_id,
                 chat: None,
             } => self.tell_all(id, &ForAll::Question(approval_id)).await,
-            News::Question {
+            Notification::Question {
                 approval_id,
                 chat: Some(chat),
             } => to_a_person(self.ask(id, approval_id, &chat, true).await),
-            News::QuestionChanged { approval_id } => self.show_changes(approval_id).await,
-            News::Answer { chat, answer } => {
+            Notification::QuestionChanged { approval_id } => self.show_changes(approval_id).await,
+            Notification::Answer { chat, answer } => {
                 let told = self.chats.get(&chat).show(answer.message()).await;
                 to_a_person(told.map(drop))
             }

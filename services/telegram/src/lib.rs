@@ -19,15 +19,15 @@ mod chats;
 mod command;
 pub mod config;
 mod handler;
+mod intent;
 mod message;
-mod news;
+mod notification;
 mod people;
 mod question;
 mod rate_limit;
 mod text;
 mod updates;
 mod usage;
-mod wish;
 mod wording;
 
 use std::sync::Arc;

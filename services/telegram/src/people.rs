@@ -8,9 +8,9 @@ use sqlx::PgPool;
 use uuid::Uuid;
 
 use crate::answer::Answer;
+use crate::intent::Intent;
 use crate::message::Place;
 use crate::question::Question;
-use crate::wish::Wish;
 
 /// The door to what the database knows of people at Telegram.
 #[derive(Debug, Clone)]
@@ -33,7 +33,7 @@ impl People {
     }
 
     /// Does what somebody wants, once; none when it was done before, or nobody is answered.
-    pub async fn take(&self, bot: i64, wish: &Wish) -> Result<Option<Answer>> {
+    pub async fn take(&self, bot: i64, wish: &Intent) -> Result<Option<Answer>> {
         let answer: Option<String> = sqlx::query_scalar(
             "select devart_private.take_telegram_update($1, $2, $3, $4, $5, $6)::text",
         )

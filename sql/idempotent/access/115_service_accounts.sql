@@ -1,7 +1,8 @@
 -- Service accounts: who scripts are, and their keys. People make them and give their keys out; what
 -- one may change, devart.may_write decides (100_identity.sql).
 
--- Whether a key counts is asked at each call (pg_devart/src/caller/standing.rs), of what sessions
+-- Whether a key counts is asked at each call (pg_devart/src/caller/agent_status.rs), of what
+-- sessions
 -- keep in memory until it changes. Always: also for what replication brings.
 create or replace trigger service_account_keys_forget_cached after insert or update or delete
     on devart_private.service_account_keys

@@ -1,4 +1,4 @@
--- Whether an agent may act is asked at each of its calls (pg_devart/src/caller/standing.rs), of
+-- Whether an agent may act is asked at each of its calls (pg_devart/src/caller/agent_status.rs), of
 -- what sessions keep in memory until one of these tables changes in what decides it.
 
 -- By row and on condition: heartbeats write the status, too, and change nothing here.

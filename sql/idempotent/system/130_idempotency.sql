@@ -13,7 +13,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
--- may act, its call says: pg_devart/src/caller/standing.rs.)
+-- may act, its call says: pg_devart/src/caller/agent_status.rs.)
 create or replace function devart_private.may_still_ask(p_principal text, p_role devart.app_role)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$

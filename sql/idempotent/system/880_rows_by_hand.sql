@@ -1,5 +1,5 @@
 -- Operators may write most tables past devart's functions. Each column of times or of JSON there
--- that has no domain is looked at by pg_devart/src/by_hand.rs, which the triggers of tasks call by
+-- that has no domain is checked by pg_devart/src/direct_writes.rs, which task triggers call by
 -- themselves.
 
 do $$

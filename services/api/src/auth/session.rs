@@ -12,8 +12,8 @@ use sqlx::PgPool;
 use super::task_token::{self, LeaseBoundToken};
 use crate::data;
 use crate::error::{ApiError, ApiResult};
+use crate::keyed_semaphore::KeyedPermit;
 use crate::state::AppState;
-use crate::turns::Turn;
 
 pub const AGENT_KEY: &str = "x-agent-key";
 pub const SERVICE_KEY: &str = "x-service-key";
@@ -27,7 +27,7 @@ pub struct Session {
     key: Option<PresentedKey>,
     /// Of the requests that a person or an agent may have under way; with a token for one task also of
     /// those for it.
-    turns: Vec<Turn>,
+    turns: Vec<KeyedPermit>,
 }
 
 impl Session {
@@ -44,7 +44,7 @@ impl Session {
     ///
     /// # Errors
     /// 429 when no turn comes, 503 when the database cannot be reached.
-    pub async fn begin_search(&self, state: &AppState) -> ApiResult<(Turn, Transaction)> {
+    pub async fn begin_search(&self, state: &AppState) -> ApiResult<(KeyedPermit, Transaction)> {
         let searcher = self.identity.counted_as();
         let turn = state.limits.searches.take(searcher).await?;
         let search = db::begin_as(&state.pools.searches, &self.caller).await?;

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
 
-use super::body_room::Place;
+use super::body_quota::Place;
 use crate::error::{ApiError, ApiResult};
 use crate::model::Validate;
 

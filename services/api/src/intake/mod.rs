@@ -1,6 +1,6 @@
 //! Reading request bodies within limits of size, memory and time, by client address.
 
 pub mod body;
-pub mod body_room;
+pub mod body_quota;
 pub mod client_address;
-pub mod delivery_rooms;
+pub mod webhook_quotas;

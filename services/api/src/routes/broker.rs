@@ -13,7 +13,7 @@ use sqlx::PgPool;
 use utoipa_axum::router::OpenApiRouter;
 use uuid::Uuid;
 
-use crate::broker_door::PresentedLogin;
+use crate::broker_auth::PresentedLogin;
 use crate::data;
 use crate::error::{ApiError, ApiResult};
 use crate::http::url::Key;

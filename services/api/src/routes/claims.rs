@@ -18,13 +18,13 @@ use crate::http::claim_key::ClaimKey;
 use crate::http::reply::Reply;
 use crate::http::url::Id;
 use crate::intake::body::{JsonBody, NoBody};
+use crate::long_poll::{POLL_INTERVAL, Seat};
 use crate::model::claim::{
     ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, StatusChange,
     TaskRefusal, TaskRelease, TaskStanding,
 };
 use crate::openapi::Problems;
 use crate::state::AppState;
-use crate::waiting_room::{POLL_INTERVAL, Seat};
 
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
@@ -57,7 +57,7 @@ async fn claim(
     JsonBody(request): JsonBody<ClaimRequest>,
 ) -> ApiResult<Response> {
     let deadline = Instant::now() + request.patience();
-    let calls_before = state.waiting_room.calls();
+    let calls_before = state.long_poll.calls();
     let mut claim = Claim {
         state: &state,
         session,
@@ -73,7 +73,7 @@ async fn claim(
             .lasting
             .take(claim.session.identity.id())
             .await?;
-        if state.waiting_room.calls() != calls_before {
+        if state.long_poll.calls() != calls_before {
             seat.call_again();
         }
         items = match claim.wait(&seat, deadline).await {
@@ -122,7 +122,7 @@ impl Claim<'_> {
             data::agents::capabilities(&mut *self.session.begin().await?, id).await?;
         Ok(self
             .state
-            .waiting_room
+            .long_poll
             .take_seat(capabilities.unwrap_or_else(|| vec![id.to_string()])))
     }
 

@@ -74,7 +74,7 @@ async fn readyz(State(state): State<AppState>) -> ApiResult<Json<Health>> {
     responses((status = 200, body = String), ProblemsOnTheWay),
 )]
 async fn metrics(State(state): State<AppState>) -> String {
-    metrics::gauge!("devart_waiting_claims").set(state.waiting_room.waiting() as f64);
+    metrics::gauge!("devart_waiting_claims").set(state.long_poll.waiting() as f64);
     metrics::gauge!("devart_http_connections").set(state.places.taken() as f64);
     let (open, idle) = state.pools.size();
     metrics::gauge!("devart_database_connections").set(f64::from(open));

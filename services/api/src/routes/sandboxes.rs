@@ -31,7 +31,7 @@ use crate::model::sandbox::{
     WrittenFiles,
 };
 use crate::openapi::{Problem, Problems, Stopped};
-use crate::sandbox_door::{SandboxDoor, until};
+use crate::sandbox_proxy::{SandboxProxy, until};
 use crate::state::AppState;
 
 /// Wake-ups are hints and may be lost.
@@ -351,7 +351,7 @@ async fn way_in<'a>(
     id: Uuid,
     used_for: SandboxUse,
     detail: Value,
-) -> ApiResult<&'a SandboxDoor> {
+) -> ApiResult<&'a SandboxProxy> {
     let mut transaction = session.begin().await?;
     data::sandboxes::note_use(&mut transaction, id, used_for, detail).await?;
     let door = state.sandboxes()?;

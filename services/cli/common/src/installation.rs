@@ -10,8 +10,8 @@ use url::Url;
 use crate::database;
 use crate::env_file;
 use crate::layout::Layout;
+use crate::ownership;
 use crate::sourced::INSTALLATION;
-use crate::whose;
 
 /// The content of `.devart/env`.
 pub struct Installation {
@@ -72,7 +72,7 @@ impl Installation {
 /// The other clone that a record is about: this one is a copy of it.
 pub fn copied_from<'a>(record: &'a BTreeMap<String, String>, layout: &Layout) -> Option<&'a Path> {
     let clone = Path::new(record.get(INSTALLATION)?);
-    (!whose::is_ours(clone, &layout.repo)).then_some(clone)
+    (!ownership::is_ours(clone, &layout.repo)).then_some(clone)
 }
 
 /// The recorded password of the broker's user. Earlier versions had agents use it, too.

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use crate::dotenv;
 use crate::random;
 use crate::run_as::ServerUser;
-use crate::{sourced, whose};
+use crate::{ownership, sourced};
 
 /// The longest directory in which a Unix socket of Postgres still fits (107 bytes with `/.s.PGSQL.65535.lock`).
 const LONGEST_SOCKET_DIR: usize = 80;
@@ -132,7 +132,7 @@ impl Layout {
             let theirs = std::fs::canonicalize(clone.join(".devart/state"));
             theirs.is_ok_and(|it| it == self.resolved_state())
         };
-        (!whose::is_same(&owner, &self.repo) && leads_there(&owner)).then_some(owner)
+        (!ownership::is_same(&owner, &self.repo) && leads_there(&owner)).then_some(owner)
     }
 
     /// What the note in a state outside of the clone says.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
-use crate::{env_file, whose};
+use crate::{env_file, ownership};
 
 /// The variable of `.devart/env` that names the clone that it belongs to.
 pub const INSTALLATION: &str = "DEVART_INSTALLATION";
@@ -37,7 +37,7 @@ fn mark_of(name: &str, value: &str) -> String {
 /// The other clone whose `.devart/env` was sourced, if one was.
 pub fn other(environment: &Settings, here: &Path) -> Option<PathBuf> {
     let sourced = Path::new(environment.get(INSTALLATION)?);
-    (!whose::is_same(sourced, here)).then(|| sourced.to_owned())
+    (!ownership::is_same(sourced, here)).then(|| sourced.to_owned())
 }
 
 /// Leaves what people chose.

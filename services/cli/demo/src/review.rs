@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::agent::ExampleAgent;
 use super::delivery::{self, Delivery, REPOSITORY};
-use super::kept_answer::KeptAnswer;
+use super::lossy_proxy::LossyProxy;
 use super::pull_request::PullRequest;
 use super::registered::{self, Registered};
 use super::run::{Run, task_of};
@@ -150,7 +150,7 @@ async fn start_agent(
 
 /// The agent dies before it hears that the summary, for which it has paid, is kept.
 async fn killed_in_the_middle(cast: &Cast<'_>, run: &mut Run<'_>) -> Result<()> {
-    let answer = KeptAnswer::of(&cast.admin.url, PAID).await?;
+    let answer = LossyProxy::of(&cast.admin.url, PAID).await?;
     let (agent, mut process) = start_agent(cast, "demo-unlucky-reviewer", &answer.url).await?;
     let task_id = run
         .follow(&mut process, async |run| {

@@ -18,13 +18,13 @@ use devart_common::database;
 use sqlx::postgres::PgDatabaseError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
+mod exclusive;
 mod files;
 mod idempotent;
 mod locks;
 mod roles;
-mod turn;
 
-use turn::Turn;
+use exclusive::MigrationLock;
 
 use files::{PREPARATION, files, frozen, require_frozen};
 pub use files::{SqlFile, script};
@@ -48,7 +48,7 @@ pub async fn migrate(database_url: &str) -> Result<Report> {
     let mut connection = connect(database_url).await?;
     roles::require(&mut connection).await?;
     prepare(&mut connection).await?;
-    let turn = Turn::wait(connect(database_url).await?).await?;
+    let turn = MigrationLock::wait(connect(database_url).await?).await?;
     let report = migrate_in_turn(&mut connection, &incremental).await;
     // Closing the session ends the turn, also after a failure.
     turn.end().await?;

@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 use super::{Bridge, patiently};
 use crate::access::Access;
 use crate::github::{Github, Identity};
-use crate::just_made::JustMade;
 use crate::markdown::{self, LONGEST, short};
+use crate::recent_ids::RecentIds;
 use crate::refusal::{Kind, Refusal};
 use crate::repository::Repository;
 
@@ -31,12 +31,12 @@ const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
 
 pub struct Checks {
     bridge: Arc<Bridge>,
-    made: JustMade,
+    made: RecentIds,
 }
 
 impl Checks {
     pub fn new(bridge: Arc<Bridge>) -> Self {
-        let made = JustMade::default();
+        let made = RecentIds::default();
         Self { bridge, made }
     }
 }
@@ -111,7 +111,7 @@ impl OutboxHandler for Checks {
 }
 
 impl Check {
-    async fn tell(&self, github: &Github, made: &JustMade) -> Result<(), Refusal> {
+    async fn tell(&self, github: &Github, made: &RecentIds) -> Result<(), Refusal> {
         let access = github.access(&self.repository, self.installation_id);
         let access = access.await?;
         match github.identity {
@@ -120,7 +120,7 @@ impl Check {
         }
     }
 
-    async fn show(&self, access: &Access, app: u64, made: &JustMade) -> Result<(), Refusal> {
+    async fn show(&self, access: &Access, app: u64, made: &RecentIds) -> Result<(), Refusal> {
         let name = format!("{}@{}/{}", self.repository, self.head_sha, self.kind);
         let mut newest = self.find(access, app).await?;
         if let Some(id) = made.id_of(&name)

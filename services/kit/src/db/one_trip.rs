@@ -8,9 +8,9 @@ use sqlx::postgres::{
 };
 use sqlx::{Either, Execute, Executor, PgConnection, PgPool, Postgres, SqlStr};
 
-use super::patience::{Patience, silence};
+use super::timeouts::{Timeouts, silence};
 use super::transaction::{CloseUnlessKept, begin};
-use super::{is_connection_error, suspicion};
+use super::{is_connection_error, last_failure};
 
 /// Where a function that takes the caller on itself is called.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ impl OneTrip<'_> {
         let mut answers = Vec::new();
         match self {
             Self::Within(connection) => send(connection, statement, &mut answers).await?,
-            Self::Alone(pool) if Patience::of(pool).is_pooled() => {
+            Self::Alone(pool) if Timeouts::of(pool).is_pooled() => {
                 send_in_transaction(pool, statement, &mut answers).await?;
             }
             Self::Alone(pool) => {
@@ -60,13 +60,13 @@ async fn send_in_transaction(
 ) -> Result<(), sqlx::Error> {
     let mut transaction = begin(pool).await?;
     let sent = send(&mut transaction, statement, answers);
-    in_time(Patience::of(pool), sent).await?;
+    in_time(Timeouts::of(pool), sent).await?;
     transaction.commit().await
 }
 
 /// What comes of it, within the time in which Postgres would have ended it.
 async fn in_time<T>(
-    patience: Patience,
+    patience: Timeouts,
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<T, sqlx::Error> {
     let done = tokio::time::timeout(patience.limit(), work).await;
@@ -83,13 +83,13 @@ async fn sent_alone(
     // Dropped while it waits for an answer, it is closed: it might wait for ever.
     let mut connection = CloseUnlessKept(Some(pool.acquire().await?));
     let sending = send(&mut connection, statement.clone(), answers);
-    let sent = in_time(Patience::of(pool), sending).await;
+    let sent = in_time(Timeouts::of(pool), sending).await;
     let Err(error) = sent else {
         connection.keep();
         return Ok(true);
     };
     if is_connection_error(&error) {
-        suspicion::raise();
+        last_failure::raise();
     } else {
         connection.keep();
     }

@@ -7,8 +7,8 @@ use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool, Postgres};
 use tokio::time::timeout;
 
 use super::caller::Caller;
-use super::patience::{Patience, silence};
 use super::retrying;
+use super::timeouts::{Timeouts, silence};
 
 /// After a statement that failed, a bare COMMIT would roll back and say nothing; the empty SELECT
 /// before it fails then.
@@ -23,7 +23,7 @@ const COMMIT: &str = "select; commit";
 pub struct Transaction {
     /// None once the transaction has ended.
     connection: Option<PoolConnection<Postgres>>,
-    patience: Patience,
+    patience: Timeouts,
 }
 
 impl Transaction {
@@ -71,7 +71,7 @@ impl Drop for Transaction {
 }
 
 /// A statement that is still under way is waited for; its error, too, closes the connection.
-async fn roll_back(mut connection: CloseUnlessKept, patience: Patience) {
+async fn roll_back(mut connection: CloseUnlessKept, patience: Timeouts) {
     let rolled_back = connection.execute(sqlx::raw_sql("rollback"));
     let done = timeout(patience.limit(), rolled_back).await;
     if matches!(done, Ok(Ok(_))) {
@@ -84,7 +84,7 @@ async fn roll_back(mut connection: CloseUnlessKept, patience: Patience) {
 /// # Errors
 /// When no transaction can be opened.
 pub async fn begin(pool: &PgPool) -> Result<Transaction, sqlx::Error> {
-    let patience = Patience::of(pool);
+    let patience = Timeouts::of(pool);
     retrying(pool, || open(pool, patience, patience.begin())).await
 }
 
@@ -94,14 +94,14 @@ pub async fn begin(pool: &PgPool) -> Result<Transaction, sqlx::Error> {
 /// # Errors
 /// When no transaction can be opened; 28000 when the caller's session has ended.
 pub async fn begin_as(pool: &PgPool, caller: &Caller) -> Result<Transaction, sqlx::Error> {
-    let patience = Patience::of(pool);
+    let patience = Timeouts::of(pool);
     retrying(pool, || open(pool, patience, opening(patience, caller))).await
 }
 
 /// Two statements in one message take no parameters. The claims go in as hexadecimal digits, among
 /// which there is no quote to escape, whatever the server's settings. Whose session has ended is
 /// told here: policies are asked nothing about an empty table, and an empty list would be an answer.
-fn opening(patience: Patience, caller: &Caller) -> String {
+fn opening(patience: Timeouts, caller: &Caller) -> String {
     let (role, claims) = (caller.role(), hex::encode(caller.claims()));
     let begin = patience.begin();
     let check = match caller.has_session() {
@@ -117,7 +117,7 @@ fn opening(patience: Patience, caller: &Caller) -> String {
 
 async fn open(
     pool: &PgPool,
-    patience: Patience,
+    patience: Timeouts,
     statements: String,
 ) -> Result<Transaction, sqlx::Error> {
     let mut connection = CloseUnlessKept(Some(pool.acquire().await?));
@@ -181,7 +181,7 @@ mod tests {
         let claims = json!({"email": "'; drop table devart.tasks; --\\\u{1F600}\u{0}"});
         let opening = |claims: &serde_json::Value| {
             let caller = Caller::new(Role::Authenticated, claims);
-            opening(Patience::UNKNOWN, &caller)
+            opening(Timeouts::UNKNOWN, &caller)
         };
         let (statements, plain) = (opening(&claims), opening(&json!({})));
         let hexadecimal = hex::encode(claims.to_string());

@@ -9,9 +9,9 @@ use tokio::time::{Instant, sleep};
 
 use super::deliver;
 use super::handler::OutboxHandler;
+use super::lookback::Lookback;
 use super::options::DATABASE_BACKOFF;
 use super::outcome::Settled;
-use super::sight::Sight;
 use super::store::{Lease, Row, is_refusal};
 use super::worker::Worker;
 use crate::listener::Wakeups;
@@ -24,7 +24,7 @@ pub(super) async fn run<H: OutboxHandler>(
     deliveries: &mut JoinSet<()>,
 ) -> anyhow::Result<()> {
     let batch = worker.options.batch_size;
-    let mut sight = Sight::new(worker.options.poll());
+    let mut sight = Lookback::new(worker.options.poll());
     let mut failures = 0;
     while let Some(room) = room(worker).await {
         while deliveries.try_join_next().is_some() {}

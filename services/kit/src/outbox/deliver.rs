@@ -9,7 +9,7 @@ use futures::FutureExt;
 use tokio::time::Instant;
 
 use super::handler::{Delivery, HandlerError, OutboxHandler};
-use super::hands::Hold;
+use super::in_flight::Hold;
 use super::observe;
 use super::outcome::Outcome;
 use super::store::Row;

@@ -13,14 +13,14 @@
 mod claim;
 mod deliver;
 mod handler;
-mod hands;
-mod keep;
+mod in_flight;
+mod lookback;
 mod observe;
 mod options;
 mod outcome;
 mod register;
+mod renew;
 mod settle;
-mod sight;
 mod store;
 mod worker;
 
@@ -36,7 +36,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::db::Database;
 pub use handler::{Delivery, HandlerError, OutboxHandler};
-use hands::Hands;
+use in_flight::InFlight;
 pub use options::OutboxOptions;
 use outcome::Settled;
 pub use register::register_topic;
@@ -64,7 +64,7 @@ pub async fn run<H: OutboxHandler>(
     let worker = Arc::new(Worker {
         store: Store::new(database.pool, H::TOPIC),
         pulse: database.pulse,
-        hands: Hands::default(),
+        hands: InFlight::default(),
         slots: Semaphore::new(options.concurrency),
         room: Arc::new(Semaphore::new(options.room())),
         look: Notify::new(),
@@ -76,7 +76,7 @@ pub async fn run<H: OutboxHandler>(
     });
     let (settled, outcomes) = mpsc::unbounded_channel();
     let settler = spawn(settle::run(Arc::clone(&worker), outcomes));
-    let keeper = spawn(keep::run(Arc::clone(&worker)));
+    let keeper = spawn(renew::run(Arc::clone(&worker)));
     let _observer = spawn(observe::run(worker.store.clone()));
     let mut deliveries = JoinSet::new();
     let claimed = claim::run(&worker, wakeups, &settled, &mut deliveries).await;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
-use super::hands::Hands;
+use super::in_flight::InFlight;
 use super::options::OutboxOptions;
 use super::store::Store;
 use crate::db::Pulse;
@@ -16,7 +16,7 @@ pub(super) struct Worker<H> {
     pub options: OutboxOptions,
     pub store: Store,
     pub pulse: Pulse,
-    pub hands: Hands,
+    pub hands: InFlight,
     /// How many handlers may run.
     pub slots: Semaphore,
     /// How many rows may be in hand: those being handled, and a batch that waits or is being

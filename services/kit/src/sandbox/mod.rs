@@ -16,15 +16,15 @@ mod command;
 mod desired;
 mod egress;
 mod endpoint;
-mod errand;
 mod files;
 pub mod inside;
-mod lead;
+mod leader;
 mod network;
 mod observed;
+mod operation;
 mod output;
 mod problem;
-mod rounds;
+mod reconcile;
 mod runner;
 mod step;
 mod store;
@@ -40,7 +40,7 @@ pub use desired::{Desired, Resources, Status};
 pub use egress::{Egress, Target};
 pub use network::{Network, OWN, PRIVATE, is_own};
 pub use observed::{Observed, Phase, Words};
-use rounds::Rounds;
+use reconcile::Reconciler;
 pub use runner::{Logs, LogsWanted, Runner, RunnerError, Running};
 use store::Store;
 
@@ -88,6 +88,6 @@ pub async fn keep<R: Runner>(
 ) {
     let wakeups = database.listener.subscribe(CHANNEL);
     let store = Store::new(database.pool.clone(), R::NAME);
-    let rounds = Rounds::new(runner, store, trouble);
+    let rounds = Reconciler::new(runner, store, trouble);
     rounds.run(wakeups, shutdown).await;
 }

@@ -4,7 +4,7 @@ use serde_json::Value;
 use sqlx::PgPool;
 use uuid::Uuid;
 
-use super::lead::{Lead, now};
+use super::leader::{Leadership, now};
 use super::{Desired, Observed, Phase};
 use crate::db::{OneTrip, is_connection_error};
 
@@ -22,7 +22,7 @@ pub(super) struct Store {
     /// This process, among those that run the same.
     holder: Uuid,
     /// Whether it acts.
-    pub lead: Lead,
+    pub lead: Leadership,
 }
 
 /// What the database wants.
@@ -42,7 +42,7 @@ impl Store {
             pool,
             runner,
             holder,
-            lead: Lead::default(),
+            lead: Leadership::default(),
         }
     }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 
-use super::judge::{Judge, MOST_TRIES, Unjudged, projected};
 use super::record::Eyes;
-use super::{Fanout, questions};
+use super::row_security::{Judge, MOST_TRIES, Unjudged, projected};
+use super::{Fanout, filter_queries};
 use crate::filter::{Answers, Asked};
 use crate::pgoutput::{Change, Row};
 use crate::protocol::{Happening, Serializer};
@@ -131,7 +131,7 @@ impl<'a> Audience<'a> {
         let follows = self.listeners.iter().flat_map(|it| &it.channel.follows);
         let asked = follows.flat_map(|it| it.filter.asked()).collect();
         let rows: Vec<&Row> = changes.iter().flat_map(|it| rows(&it.change)).collect();
-        let answered = questions::ask(&fanout.filters, self.table, &rows, asked).await;
+        let answered = filter_queries::ask(&fanout.filters, self.table, &rows, asked).await;
         self.answers = answered.answers;
         if !answered.slow.is_empty() {
             let (slow, reason) = (&answered.slow, "the filter of this channel takes too long");

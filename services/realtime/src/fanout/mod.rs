@@ -4,9 +4,9 @@
 //! reaches. What came meanwhile is told together.
 
 mod audience;
-mod judge;
-mod questions;
+mod filter_queries;
 mod record;
+mod row_security;
 mod slow_filters;
 
 use std::collections::HashMap;
@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use sqlx::PgPool;
 
+use crate::access_changes;
 use crate::registry::{Channel, Registry};
-use crate::standing;
 use crate::wal::{Event, Told, Waiting, moment};
 use audience::Audience;
 pub use slow_filters::SlowFilters;
@@ -75,12 +75,13 @@ impl Fanout {
     /// Whatever decides who sees what comes to bear before the changes after it.
     async fn tell_all(&self, changes: &[Told]) -> usize {
         let mut clients = 0;
-        let decides =
-            |told: &Told| standing::decides(&told.table.relation.schema, &told.table.relation.name);
+        let decides = |told: &Told| {
+            access_changes::decides(&told.table.relation.schema, &told.table.relation.name)
+        };
         for changes in changes.split_inclusive(decides) {
             clients = clients.max(self.tell(changes).await);
             if let Some(last) = changes.last().filter(|told| decides(told)) {
-                standing::review(last, &self.registry, &self.pool).await;
+                access_changes::review(last, &self.registry, &self.pool).await;
             }
         }
         clients

@@ -21,10 +21,10 @@ use uuid::Uuid;
 pub use address::Address;
 use connection::{Connection, Refusal};
 
+use crate::access_changes;
 pub use crate::backlog::{Backlog, Event, Told, Waiting, backlog};
 use crate::pgoutput::{self, Message, Transaction};
 use crate::registry::Registry;
-use crate::standing;
 use crate::table::Table;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -205,7 +205,8 @@ impl Session<'_> {
         let table = self.tables.get(&u32::from_be_bytes([a, b, c, d]));
         table.is_some_and(|table| {
             let (schema, name) = (&table.relation.schema, &table.relation.name);
-            !standing::decides(schema, name) && !self.reader.registry.is_followed(schema, name)
+            !access_changes::decides(schema, name)
+                && !self.reader.registry.is_followed(schema, name)
         })
     }
 

@@ -1,4 +1,4 @@
-//! What the processes of a sandbox may use. Where there are control groups (`group`), the kernel
+//! What the processes of a sandbox may use. Where there are control groups (`cgroup`), the kernel
 //! holds all of them together, too.
 
 use std::{fs, io};

@@ -4,8 +4,8 @@
 //! It is no wall: what is in the sandbox may take it over, and has then no more than before.
 
 mod command;
-mod filter;
 mod limits;
+mod seccomp;
 
 use std::fs;
 use std::io;
@@ -39,7 +39,7 @@ pub const TEMPORARY: &str = "/work/.tmp";
 pub fn main(limits: &str) -> anyhow::Result<()> {
     let limits: Limits = serde_json::from_str(limits).context("reading the limits")?;
     limits.hold().context("setting limits")?;
-    filter::install().context("filtering system calls")?;
+    seccomp::install().context("filtering system calls")?;
     fs::create_dir(TEMPORARY).context("making a folder for temporary files")?;
     // Nobody in here takes its descriptors.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;

@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::{FIRST_PAUSE, LONGEST_PAUSE};
 use crate::bot::Bot;
+use crate::intent::Intent;
 use crate::people::People;
-use crate::wish::Wish;
 
 /// How often the database may refuse one update before it is given up.
 const MOST_ATTEMPTS: u32 = 5;
@@ -35,7 +35,7 @@ impl Intake {
     /// # Errors
     /// When the database has not done it. It may be told again.
     pub async fn take(&self, update: &Value) -> Result<(), sqlx::Error> {
-        match Wish::of(update) {
+        match Intent::of(update) {
             Some(wish) => self.fulfil(&wish).await,
             None => Ok(()),
         }
@@ -44,7 +44,7 @@ impl Intake {
     /// The same, for as long as it takes; but one that the database refuses again and again is given
     /// up, so that it holds up no other.
     pub async fn take_patiently(&self, update: &Value) {
-        let Some(wish) = Wish::of(update) else {
+        let Some(wish) = Intent::of(update) else {
             return;
         };
         let mut pauses = Pauses::new(FIRST_PAUSE, LONGEST_PAUSE);
@@ -62,7 +62,7 @@ impl Intake {
         }
     }
 
-    async fn fulfil(&self, wish: &Wish) -> Result<(), sqlx::Error> {
+    async fn fulfil(&self, wish: &Intent) -> Result<(), sqlx::Error> {
         let answer = self.people.take(self.bot.id(), wish).await?;
         tracing::info!(
             update = wish.update_id,

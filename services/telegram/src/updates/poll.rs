@@ -13,8 +13,8 @@ use uuid::Uuid;
 
 use super::{FIRST_PAUSE, Intake, LONGEST_PAUSE};
 use crate::bot::{Answer, Bot};
+use crate::intent::update_id;
 use crate::people::People;
-use crate::wish::update_id;
 
 /// How long a turn lasts beyond the time that Telegram may wait: a successor of a process that was
 /// killed comes so much later.

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 
-use super::whole_programs;
+use super::atomic_install;
 use crate::shell::run_logged;
 
 /// Fetches `package` in this version, and puts its programs of these names into `directory`.
@@ -18,7 +18,7 @@ pub fn fetch(
 ) -> Result<()> {
     let has_it = Command::new("micromamba").arg("--version").output().is_ok();
     ensure!(has_it, "micromamba is required to install {package}");
-    whole_programs::place(programs, directory, |work| {
+    atomic_install::place(programs, directory, |work| {
         fetch_in(work, &format!("{package}={version}"), log)?;
         Ok(work.join("environment/bin"))
     })

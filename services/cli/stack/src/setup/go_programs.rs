@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use super::whole_programs;
+use super::atomic_install;
 use crate::shell::run_watched;
 
 /// What to build.
@@ -28,7 +28,7 @@ pub fn build(
     log: &Path,
     mut watch: impl FnMut(usize),
 ) -> Result<()> {
-    whole_programs::place(programs, directory, |work| {
+    atomic_install::place(programs, directory, |work| {
         let packages = programs.iter().map(|it| format!("{}/{it}", sources.within));
         go.args(["build", "-v", "-mod=readonly", "-buildvcs=false"])
             .args(["-trimpath", "-ldflags"])

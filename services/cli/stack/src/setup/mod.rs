@@ -2,6 +2,7 @@
 //! anything to do.
 
 pub mod assertions;
+mod atomic_install;
 mod cargo_deny;
 pub mod compile;
 mod conda_programs;
@@ -23,7 +24,6 @@ pub mod pgvector;
 pub mod programs;
 pub mod promtool;
 pub mod python;
-mod whole_programs;
 
 use anyhow::{Context, Result};
 use devart_common::layout::Layout;

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use devart_common::layout::Layout;
-use devart_common::{env_file, whose};
+use devart_common::{env_file, ownership};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::signal::unix::{SignalKind, signal};
@@ -165,7 +165,7 @@ pub fn running(layout: &Layout) -> Result<Option<i32>> {
 
 /// A copy of a clone by hard links has the lock of the original.
 fn require_ours(layout: &Layout, clone: Option<&str>) -> Result<()> {
-    let other = clone.filter(|clone| !whose::is_ours(Path::new(clone), &layout.repo));
+    let other = clone.filter(|clone| !ownership::is_ours(Path::new(clone), &layout.repo));
     if let Some(other) = other {
         bail!(
             "the files in {} are those of the clone in {other}, whose servers run; remove them here, \

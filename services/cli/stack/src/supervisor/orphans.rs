@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use devart_common::layout::Layout;
+use devart_common::ownership;
 use devart_common::run_as::ServerUser;
-use devart_common::whose;
 use nix::sys::signal::Signal;
 
 use super::process::Process;
@@ -45,7 +45,7 @@ pub fn stop(layout: &Layout) -> Result<Vec<String>> {
 /// The clone whose servers the record is about, if it is not this one.
 fn other_clone(recorded: &Recorded, layout: &Layout) -> Option<PathBuf> {
     match &recorded.clone {
-        Some(clone) => (!whose::is_ours(clone, &layout.repo)).then(|| clone.clone()),
+        Some(clone) => (!ownership::is_ours(clone, &layout.repo)).then(|| clone.clone()),
         None => layout.state_of_another(),
     }
 }

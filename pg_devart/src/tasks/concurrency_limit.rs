@@ -1,0 +1,159 @@
+//! How many tasks an agent may have in hand (`max_tasks_in_hand`), so that one agent does not take
+//! all there are.
+//!
+//! Counting at each claim would cost as much as the claim. So a session counts, and again only when
+//! the agent has asked, through all sessions, for what was left then; or after a second.
+
+use std::cell::RefCell;
+use std::collections::{HashMap, HashSet};
+
+use devart_core::allowance::Allowance;
+use devart_core::status::TaskTrust;
+use pgrx::datum::Uuid;
+use pgrx::pg_sys::panic::ErrorReport;
+use pgrx::prelude::*;
+
+use super::claim_counters::{self, Asking};
+use crate::caller;
+use crate::pg::clock;
+use crate::pg::index::{Index, Key, Purpose};
+use crate::pg::labels;
+use crate::pg::private_lock;
+use crate::pg::spi::{self, Session};
+use crate::pg::transaction::{Ends, Watch};
+use crate::settings;
+
+/// By agent and trust.
+const IN_PROGRESS: Index = Index {
+    schema: c"devart",
+    table: c"tasks",
+    name: c"tasks_in_progress_idx",
+};
+/// Up to 0.3.0, where `IN_PROGRESS` does not have the trust.
+const OLDER_EXTERNAL: Index = Index {
+    schema: c"devart",
+    table: c"tasks",
+    name: c"tasks_external_in_hand_idx",
+};
+/// Of so many agents a session remembers what it counted.
+const MOST_AGENTS: usize = 1_000;
+
+/// A count has seen the transaction's own changes, such as tasks that it has completed.
+static WATCH: Watch = Watch::new(Ends {
+    given_up: forget,
+    subtransaction_rolled_back: |_| forget(),
+    ..Ends::NOTHING
+});
+
+thread_local! {
+    static ALLOWANCES: RefCell<HashMap<Uuid, Allowance>> = RefCell::default();
+}
+
+/// How many more tasks the calling agent may take (the setting `max_tasks_in_hand`).
+/// Errors: 42501 a deactivated agent, or none; 22023 an operator, who is no agent.
+#[pg_extern(volatile, parallel_unsafe, security_definer)]
+#[search_path(pg_catalog, pg_temp)]
+fn room_for_tasks() -> Result<i32, ErrorReport> {
+    let agent_id = caller::acting_agent(None)?;
+    let left = spi::connect(|session| left(session, agent_id));
+    Ok(i32::try_from(left).unwrap_or(i32::MAX))
+}
+
+/// How many tasks an agent may take. To be kept until it has them: nobody else is given that room.
+pub struct Room {
+    pub tasks: usize,
+    _asking: Option<Asking>,
+}
+
+/// For as many of the `wanted` tasks as the agent may take now.
+pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
+    let asking = claim_counters::begin(agent_id, wanted);
+    let room = match &asking {
+        Some(asking) => allowed(session, agent_id, wanted, asking),
+        None if is_alone(agent_id) => left(session, agent_id),
+        None => 0,
+    };
+    Room {
+        tasks: wanted.min(room),
+        _asking: asking,
+    }
+}
+
+/// Whether no other transaction gets this agent tasks; none does then until this one ends.
+fn is_alone(agent_id: Uuid) -> bool {
+    let random_end = u128::from_be_bytes(*agent_id.as_bytes()) as i64;
+    private_lock::take(random_end, false)
+}
+
+/// By the last count, if that leaves enough; else by a new one.
+fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asking: &Asking) -> usize {
+    let now_us = clock::now_us();
+    let known = ALLOWANCES.with_borrow(|known| known.get(&agent_id).copied());
+    if known.is_some_and(|known| known.room(asking.before, now_us) >= wanted) {
+        return wanted;
+    }
+    // Before the count, which finds the tasks of the claims that are through by then.
+    let asked = asking.before_alone();
+    let counted = Allowance::of(left(session, agent_id), asked, now_us);
+    remember(agent_id, counted);
+    counted.room(asked, now_us)
+}
+
+fn remember(agent_id: Uuid, allowance: Allowance) {
+    WATCH.begin();
+    ALLOWANCES.with_borrow_mut(|known| {
+        if known.len() >= MOST_AGENTS {
+            known.clear();
+        }
+        known.insert(agent_id, allowance);
+    });
+}
+
+fn forget() {
+    ALLOWANCES.with_borrow_mut(HashMap::clear);
+}
+
+fn left(session: &Session, agent_id: Uuid) -> usize {
+    let limit = settings::current(session).max_tasks_in_hand;
+    limit - count(session, agent_id, limit)
+}
+
+/// The tasks that the agent has.
+pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
+    IN_PROGRESS.scan(session, Purpose::Read, 1, |scan| {
+        scan.seek(&[Key::equals(agent_id)]);
+        let mut tasks = Vec::new();
+        while let Some(task) = scan.next() {
+            tasks.push(task.required(c"id"));
+        }
+        tasks
+    })
+}
+
+/// Whether any task that the agent has is from outside.
+pub fn any_external(session: &Session, agent_id: Uuid) -> bool {
+    IN_PROGRESS.scan(session, Purpose::Read, 2, |scan| {
+        // Asked under the table's lock, so that no migration drops it in between.
+        if OLDER_EXTERNAL.exists() {
+            return OLDER_EXTERNAL.any(session, &[Key::equals(agent_id)]);
+        }
+        let trust = scan.enumeration_of(c"trust");
+        let external = labels::oid(trust, TaskTrust::External.as_c_str());
+        scan.seek(&[Key::equals(agent_id), Key::equals(external)]);
+        scan.next().is_some()
+    })
+}
+
+/// How many tasks the agent has, or is getting in transactions that are open; at most `limit`.
+fn count(session: &Session, agent_id: Uuid, limit: usize) -> usize {
+    let mut tasks: HashSet<Uuid> = HashSet::new();
+    IN_PROGRESS.scan_uncommitted(session, 1, |scan| {
+        scan.seek(&[Key::equals(agent_id)]);
+        while tasks.len() < limit
+            && let Some(task) = scan.next()
+        {
+            tasks.insert(task.required(c"id"));
+        }
+    });
+    tasks.len()
+}

@@ -1,0 +1,157 @@
+//! What is done about single sandboxes, beside the rounds: a few at the same time, and one thing at
+//! a time about each.
+
+use std::collections::HashSet;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use uuid::Uuid;
+
+use super::leader::Leadership;
+use super::{Observed, RunnerError};
+
+/// So many are under way at the same time; most of them wait for processes to end.
+const HANDS: usize = 64;
+
+/// One that takes longer is given up. A later round begins it again.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// What there is to tell of a sandbox, if anything.
+pub(super) type Told = Result<Option<Observed>, Failure>;
+
+/// Why an errand came to nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Failure {
+    pub error: RunnerError,
+    /// Somebody waits for the sandbox to run, and hears it.
+    pub is_awaited: bool,
+}
+
+impl From<RunnerError> for Failure {
+    fn from(error: RunnerError) -> Self {
+        let is_awaited = false;
+        Self { error, is_awaited }
+    }
+}
+
+/// All that is under way.
+pub(super) struct Operations {
+    under_way: JoinSet<Done>,
+    busy: HashSet<Uuid>,
+    hands: Arc<Semaphore>,
+    lead: Leadership,
+}
+
+/// An errand that is over.
+pub(super) struct Done {
+    pub id: Uuid,
+    pub told: Told,
+}
+
+impl Operations {
+    pub fn new(lead: Leadership) -> Self {
+        Self {
+            under_way: JoinSet::new(),
+            busy: HashSet::new(),
+            hands: Arc::new(Semaphore::new(HANDS)),
+            lead,
+        }
+    }
+
+    /// Whether something is being done about a sandbox.
+    pub fn is_busy(&self, id: Uuid) -> bool {
+        self.busy.contains(&id)
+    }
+
+    /// Does something about a sandbox, unless something is being done about it.
+    pub fn begin(&mut self, id: Uuid, errand: impl Future<Output = Told> + Send + 'static) {
+        if !self.busy.insert(id) {
+            return;
+        }
+        let (hands, lead) = (Arc::clone(&self.hands), self.lead.clone());
+        self.under_way.spawn(async move {
+            let _hand = hands.acquire_owned().await;
+            if !lead.holds() {
+                // Another process may be at it. If none is, the next round begins it again.
+                return Done { id, told: Ok(None) };
+            }
+            let told = match timeout(PATIENCE, AssertUnwindSafe(errand).catch_unwind()).await {
+                Ok(Ok(told)) => told,
+                Ok(Err(_panic)) => later("the runner failed; its log says how"),
+                Err(_) => later("it took too long"),
+            };
+            Done { id, told }
+        });
+    }
+
+    /// Waits until something is done, and gives all that is. Never returns while nothing is under
+    /// way; may be dropped while it waits.
+    pub async fn done(&mut self) -> Vec<Done> {
+        let Some(first) = self.under_way.join_next().await else {
+            return std::future::pending().await;
+        };
+        let mut done = Vec::from_iter(first.ok());
+        while let Some(next) = self.under_way.try_join_next() {
+            done.extend(next.ok());
+        }
+        for Done { id, .. } in &done {
+            self.busy.remove(id);
+        }
+        done
+    }
+
+    /// Gives everything up.
+    pub async fn give_up(&mut self) {
+        self.under_way.shutdown().await;
+        self.busy.clear();
+    }
+}
+
+fn later(reason: &str) -> Told {
+    Err(RunnerError::Later(reason.to_owned()).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::leader::now;
+    use super::*;
+
+    /// Those of a process that acts.
+    fn errands() -> Operations {
+        let lead = Leadership::default();
+        lead.hear(Some(Uuid::nil()), now());
+        Operations::new(lead)
+    }
+
+    #[tokio::test]
+    async fn a_process_that_does_not_know_that_it_acts_begins_nothing() {
+        let mut errands = errands();
+        errands.lead.doubt();
+        let id = Uuid::from_u128(1);
+        errands.begin(id, async { unreachable!("another one may be at it") });
+        let done = errands.done().await;
+        assert_eq!((done[0].id, &done[0].told), (id, &Ok(None)));
+    }
+
+    #[tokio::test]
+    async fn one_thing_at_a_time_is_done_about_a_sandbox_and_a_panic_harms_only_itself() {
+        let mut errands = errands();
+        let (one, two) = (Uuid::from_u128(1), Uuid::from_u128(2));
+        errands.begin(one, async { panic!("on purpose") });
+        errands.begin(one, async { unreachable!("the first is under way") });
+        errands.begin(two, async { Ok(None) });
+        let mut done = Vec::new();
+        while done.len() < 2 {
+            done.extend(errands.done().await);
+        }
+        done.sort_by_key(|it| it.id);
+        assert!(done[0].told.is_err());
+        assert_eq!(done[1].told, Ok(None));
+        assert!(!errands.is_busy(one) && !errands.is_busy(two));
+    }
+}

@@ -1,0 +1,157 @@
+//! All that the cluster has of sandboxes: their pods, who keeps these there, the volumes that
+//! outlive them, and what they may reach.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use devart_kit::sandbox::{Observed, Phase, RunnerError};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use time::OffsetDateTime;
+use tokio::sync::Notify;
+use tokio_util::task::AbortOnDropHandle;
+use uuid::Uuid;
+
+use crate::agent_sandbox::{Keeper, SeenKeeper};
+use crate::cluster::{Cluster, Kind, generation};
+use crate::pod::SeenPod;
+use crate::watched::Watched;
+
+/// What is there of sandboxes.
+pub struct Cache {
+    pub pods: Arc<Watched<SeenPod>>,
+    pub keepers: Arc<Watched<SeenKeeper>>,
+    pub claims: Arc<Watched<Rest>>,
+    pub policies: Arc<Watched<Rest>>,
+    news: Arc<Notify>,
+}
+
+/// What a sandbox has beside its pod, and may have without one.
+#[derive(Debug, Clone, Copy)]
+pub struct Rest {
+    /// The wish by which it was suspended.
+    generation: Option<i32>,
+    /// It was asked to go.
+    pub is_ending: bool,
+}
+
+impl From<PersistentVolumeClaim> for Rest {
+    fn from(claim: PersistentVolumeClaim) -> Self {
+        Self::of(&claim.metadata)
+    }
+}
+
+impl From<NetworkPolicy> for Rest {
+    fn from(policy: NetworkPolicy) -> Self {
+        Self::of(&policy.metadata)
+    }
+}
+
+impl Rest {
+    fn of(meta: &ObjectMeta) -> Self {
+        Self {
+            generation: generation(meta),
+            is_ending: meta.deletion_timestamp.is_some(),
+        }
+    }
+}
+
+impl Cache {
+    pub fn new() -> Self {
+        let news = Arc::new(Notify::new());
+        Self {
+            pods: Arc::new(Watched::new(Arc::clone(&news))),
+            keepers: Arc::new(Watched::of_some_clusters(Arc::clone(&news))),
+            claims: Arc::new(Watched::new(Arc::clone(&news))),
+            policies: Arc::new(Watched::new(Arc::clone(&news))),
+            news,
+        }
+    }
+
+    /// Looks until the handles are dropped.
+    pub fn watch(&self, cluster: &Cluster) -> [AbortOnDropHandle<()>; 4] {
+        [
+            follow::<_, Pod>(&self.pods, cluster),
+            follow::<_, Keeper>(&self.keepers, cluster),
+            follow::<_, PersistentVolumeClaim>(&self.claims, cluster),
+            follow::<_, NetworkPolicy>(&self.policies, cluster),
+        ]
+    }
+
+    /// Returns when something has changed since it last returned.
+    pub async fn changed(&self) {
+        self.news.notified().await;
+    }
+
+    /// Waits until all of it was tried to be seen.
+    pub async fn first_word(&self) {
+        self.pods.first_word().await;
+        self.keepers.first_word().await;
+        self.claims.first_word().await;
+        self.policies.first_word().await;
+    }
+
+    /// Why it is not known what there is now; none when it is.
+    pub fn silence(&self) -> Option<String> {
+        let silence = self.pods.silence().or_else(|| self.keepers.silence());
+        let silence = silence.or_else(|| self.claims.silence());
+        silence.or_else(|| self.policies.silence())
+    }
+
+    /// The pods by which images are looked at.
+    pub fn looks(&self) -> Vec<(Uuid, SeenPod)> {
+        let pods = self.pods.seen();
+        let looks = pods.iter().filter(|(_, pod)| pod.looks_at_image);
+        looks.map(|(id, pod)| (*id, pod.clone())).collect()
+    }
+
+    /// All sandboxes of which anything is there.
+    ///
+    /// # Errors
+    /// When that is not known: what is not seen would be taken for lost.
+    pub fn all(&self, namespace: &str) -> Result<Vec<Observed>, RunnerError> {
+        if let Some(silence) = self.silence() {
+            return Err(RunnerError::Later(silence));
+        }
+        let now = OffsetDateTime::now_utc();
+        let mut all: HashMap<Uuid, Observed> = HashMap::new();
+        for (id, pod) in self.pods.seen().iter() {
+            if !pod.looks_at_image {
+                all.insert(*id, pod.observed(*id, namespace, now));
+            }
+        }
+        // Before the rest: what is left of a wish is not all that there is.
+        for id in self.keepers.seen().keys() {
+            let nothing_runs = || Observed::new(*id, Phase::Suspended);
+            all.entry(*id).or_insert_with(nothing_runs);
+        }
+        for rests in [&self.claims, &self.policies] {
+            for (id, rest) in rests.seen().iter() {
+                all.entry(*id).or_insert_with(|| without_pod(*id, *rest));
+            }
+        }
+        Ok(all.into_values().collect())
+    }
+}
+
+fn follow<T, K>(seen: &Arc<Watched<T>>, cluster: &Cluster) -> AbortOnDropHandle<()>
+where
+    T: From<K> + Clone + Send + 'static,
+    K: Kind,
+{
+    let (seen, objects) = (Arc::clone(seen), cluster.all::<K>());
+    AbortOnDropHandle::new(tokio::spawn(async move { seen.follow(objects).await }))
+}
+
+/// One that is suspended; or that was broken off while it was made, if no wish is noted.
+pub fn without_pod(id: Uuid, rest: Rest) -> Observed {
+    let phase = match rest.is_ending {
+        true => Phase::Terminating,
+        false => Phase::Suspended,
+    };
+    Observed {
+        generation: rest.generation,
+        ..Observed::new(id, phase)
+    }
+}

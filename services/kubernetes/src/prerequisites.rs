@@ -1,0 +1,358 @@
+//! What must stand in the namespace before any pod, and what the cluster can do. Looked at again
+//! and again, since people change clusters.
+//!
+//! The bridge makes none of it: whoever guards sandboxes must not be changed by who makes them.
+//! `services/deploy/kubernetes` has it all.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use devart_kit::sandbox::{Network, RunnerError};
+use k8s_openapi::api::core::v1::{LimitRange, Namespace, Node, ResourceQuota};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::storage::v1::StorageClass;
+use kube::Api;
+use kube::api::ListParams;
+use sqlx::PgPool;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use crate::cluster::{COMPONENT, Cluster, Kind};
+use crate::cluster_addresses;
+use crate::config::Config;
+use crate::network_probe::{Enforcement, probe};
+use crate::notes::Notes;
+use crate::policies;
+use crate::refusal::{if_allowed, in_words};
+use crate::user_namespaces::UserNamespaces;
+
+const WHILE_GOOD: Duration = Duration::from_secs(60);
+const WHILE_BAD: Duration = Duration::from_secs(3);
+
+/// For one look, and for the probe, which has limits of its own while it hears of the cluster. A
+/// network that was cut says nothing.
+const LOOK: Duration = Duration::from_secs(60);
+const PROBE: Duration = Duration::from_secs(400);
+
+/// A probe that said nothing is made again after so long: its image could not be pulled, say.
+const BETWEEN_PROBES: Duration = Duration::from_secs(600);
+
+/// What people are told to do about all that is missing.
+const REMEDY: &str = "kubectl apply -k services/deploy/kubernetes makes what sandboxes need";
+
+const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
+
+/// What says that a class of volumes is the default.
+const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
+
+/// Looks after it.
+pub struct Prerequisites {
+    cluster: Cluster,
+    pool: PgPool,
+    storage_class: Option<String>,
+    probe_image: Option<String>,
+    user_namespaces: UserNamespaces,
+    /// None before the first look.
+    found: watch::Sender<Option<Found>>,
+}
+
+/// What was found last.
+#[derive(Debug, Clone)]
+pub struct Found {
+    /// Why no sandbox can be made; none when they can.
+    pub trouble: Option<String>,
+    /// The sandboxes of this namespace are this database's.
+    pub is_ours: bool,
+    pub volumes: Volumes,
+    /// The nodes can give each pod users of its own.
+    pub has_own_users: bool,
+    /// Whether the cluster enforces network policies.
+    pub policies: Enforcement,
+    /// Policies of people that open more than sandboxes list.
+    pub openings: Vec<String>,
+    /// What belongs to the cluster itself; none when the bridge may not know it.
+    pub own: Option<Arc<[Network]>>,
+}
+
+/// On what the files of a sandbox are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Volumes {
+    /// In its pod, with which they end.
+    None,
+    /// On volumes of this class, or of the cluster's default one.
+    Of(Option<String>),
+}
+
+impl Prerequisites {
+    pub fn new(cluster: Cluster, pool: PgPool, config: &Config) -> Self {
+        Self {
+            cluster,
+            pool,
+            storage_class: config.storage_class().map(str::to_owned),
+            probe_image: config.probe_image().map(str::to_owned),
+            user_namespaces: config.kubernetes_user_namespaces,
+            found: watch::Sender::new(None),
+        }
+    }
+
+    /// What was found last.
+    pub fn found(&self) -> Found {
+        self.found.borrow().clone().unwrap_or_default()
+    }
+
+    /// Waits for the first look.
+    pub async fn first_look(&self) {
+        // Its sender is here.
+        let _ = self.found.subscribe().wait_for(Option::is_some).await;
+    }
+
+    /// Looks for ever.
+    pub async fn tend(self: Arc<Self>) {
+        tokio::join!(self.look_again_and_again(), self.find_out());
+    }
+
+    async fn look_again_and_again(&self) {
+        loop {
+            let before = self.found();
+            let look = timeout(LOOK, self.look()).await;
+            let look = look.unwrap_or_else(|_| Err(too_slow()));
+            let found = look.unwrap_or_else(|error| Found {
+                trouble: Some(error.to_string()),
+                policies: Enforcement::Untried,
+                ..before.clone()
+            });
+            let is_good = found.trouble.is_none();
+            if let Some(trouble) = &found.trouble
+                && found.trouble != before.trouble
+            {
+                tracing::warn!("no sandbox can be made: {trouble}");
+            }
+            self.keep(found);
+            sleep(if is_good { WHILE_GOOD } else { WHILE_BAD }).await;
+        }
+    }
+
+    /// What a look does not tell about policies stays as it was found out meanwhile.
+    fn keep(&self, found: Found) {
+        self.found.send_modify(|last| {
+            let policies = match found.policies {
+                Enforcement::Untried => last.take().unwrap_or_default().policies,
+                noted => noted,
+            };
+            *last = Some(Found { policies, ..found });
+        });
+    }
+
+    async fn look(&self) -> Result<Found, RunnerError> {
+        let policies = self.list::<NetworkPolicy>().await?;
+        let missing = self.missing(&policies).await?;
+        let nodes = self.nodes().await?;
+        let own = match &nodes {
+            Some(nodes) => cluster_addresses::look(&self.cluster, nodes).await?,
+            None => None,
+        };
+        let notes = match &missing {
+            None => Some(Notes::read(&self.cluster, &self.pool).await?),
+            Some(_) => None,
+        };
+        let foreign = notes.as_ref().and_then(|it| it.foreign.clone());
+        Ok(Found {
+            is_ours: foreign.is_none() && (notes.is_some() || self.found().is_ours),
+            trouble: missing.or(foreign),
+            volumes: self.volumes().await?,
+            has_own_users: self.user_namespaces.are_used_on(&nodes.unwrap_or_default()),
+            policies: notes.map(|it| it.policies).unwrap_or_default(),
+            openings: policies::openings(&policies),
+            own: own.map(Into::into),
+        })
+    }
+
+    /// What does not stand, in words.
+    async fn missing(&self, policies: &[NetworkPolicy]) -> Result<Option<String>, RunnerError> {
+        let name = self.cluster.namespace();
+        let lacks = |what: &str| Ok(Some(format!("the namespace {name} {what} ({REMEDY})")));
+        let namespaces: Api<Namespace> = Api::all(self.cluster.client());
+        let Some(namespace) = namespaces.get_opt(name).await.map_err(in_words)? else {
+            return lacks("is not there");
+        };
+        let labels = namespace.metadata.labels.unwrap_or_default();
+        if labels.get(POD_SECURITY).is_none_or(|it| it != "restricted") {
+            return lacks("does not enforce the Pod Security standard restricted");
+        }
+        if self.list::<ResourceQuota>().await?.is_empty() {
+            return lacks("has no ResourceQuota");
+        }
+        if self.list::<LimitRange>().await?.is_empty() {
+            return lacks("has no LimitRange");
+        }
+        if !policies.iter().any(policies::denies_all) {
+            return lacks("has no NetworkPolicy that denies everything to all pods, both ways");
+        }
+        Ok(None)
+    }
+
+    async fn list<K: Kind>(&self) -> Result<Vec<K>, RunnerError> {
+        // Those of sandboxes are many, and none of these.
+        let wanted = ListParams::default().labels(&format!("{COMPONENT}!=sandbox"));
+        let found = self.cluster.all::<K>().list(&wanted).await;
+        found.map(|it| it.items).map_err(in_words)
+    }
+
+    async fn volumes(&self) -> Result<Volumes, RunnerError> {
+        match self.storage_class.as_deref() {
+            Some("none") => return Ok(Volumes::None),
+            Some(class) => return Ok(Volumes::Of(Some(class.to_owned()))),
+            None => {}
+        }
+        let classes: Api<StorageClass> = Api::all(self.cluster.client());
+        let classes = if_allowed(classes.list(&ListParams::default()).await)?;
+        let is_default = |class: &StorageClass| {
+            let notes = class.metadata.annotations.as_ref();
+            notes.is_some_and(|it| it.get(DEFAULT_CLASS).is_some_and(|it| it == "true"))
+        };
+        let has_default = classes.is_some_and(|it| it.iter().any(is_default));
+        Ok(if has_default {
+            Volumes::Of(None)
+        } else {
+            Volumes::None
+        })
+    }
+
+    /// All of the cluster; none when the bridge may not list them.
+    async fn nodes(&self) -> Result<Option<Vec<Node>>, RunnerError> {
+        let nodes: Api<Node> = Api::all(self.cluster.client());
+        let nodes = if_allowed(nodes.list(&ListParams::default()).await)?;
+        Ok(nodes.map(|it| it.items))
+    }
+
+    /// Tries whether network policies are enforced, until that is known.
+    async fn find_out(&self) {
+        let Some(image) = &self.probe_image else {
+            return;
+        };
+        let mut found = self.found.subscribe();
+        loop {
+            let is_good = |it: &Option<Found>| it.as_ref().is_some_and(|it| it.trouble.is_none());
+            // Its sender is here.
+            let _ = found.wait_for(is_good).await;
+            if self.found().policies.is_known() {
+                return;
+            }
+            let tried = timeout(PROBE, probe(&self.cluster, image)).await;
+            match tried.unwrap_or_else(|_| Err(too_slow())) {
+                Ok(Some(policies)) => self.note(policies).await,
+                // It is noted by who has found out.
+                Ok(None) => {}
+                Err(error) => self.note(Enforcement::Unclear(error.to_string())).await,
+            }
+            sleep(BETWEEN_PROBES).await;
+        }
+    }
+
+    /// Notes it in the cluster, if it is known.
+    async fn note(&self, policies: Enforcement) {
+        if let Err(error) = Notes::write(&self.cluster, &policies).await {
+            tracing::warn!(%error, "cannot note what the cluster enforces: {error}");
+        }
+        self.found.send_modify(|last| {
+            let found = last.take().unwrap_or_default();
+            *last = Some(Found { policies, ..found });
+        });
+        let found = self.found();
+        if found.policies != Enforcement::Enforced {
+            tracing::warn!("{}", found.network());
+        }
+    }
+}
+
+fn too_slow() -> RunnerError {
+    let words = "the cluster or the database takes too long to answer";
+    RunnerError::Later(words.to_owned())
+}
+
+impl Default for Found {
+    fn default() -> Self {
+        Self {
+            trouble: Some("the cluster has not answered yet".to_owned()),
+            is_ours: false,
+            volumes: Volumes::None,
+            has_own_users: false,
+            policies: Enforcement::Untried,
+            openings: Vec::new(),
+            own: None,
+        }
+    }
+}
+
+impl Found {
+    /// How sandboxes are isolated, in words for people: what was tried, and what was not.
+    pub fn enforced(&self) -> String {
+        let users = match self.has_own_users {
+            true => ", and with users of its own unless it asks for a runtime class",
+            false => "",
+        };
+        let openings = match &*self.openings {
+            [] => String::new(),
+            names => format!(
+                ". More than it lists is opened by other policies of the namespace: {}",
+                names.join(", ")
+            ),
+        };
+        format!(
+            "a pod without any rights{users}; how a runtime class isolates was not looked at. {}\
+             {openings}",
+            self.network()
+        )
+    }
+
+    fn network(&self) -> String {
+        match &self.policies {
+            Enforcement::Enforced => {
+                "Network policies are enforced: of two pods only the one that a policy lets out \
+                 reached the cluster's API"
+                    .to_owned()
+            }
+            Enforcement::Ignored => {
+                "THIS CLUSTER DOES NOT ENFORCE NETWORK POLICIES, a pod that may reach nobody \
+                 reached its API: it reaches everything that the cluster reaches"
+                    .to_owned()
+            }
+            Enforcement::Untried => {
+                "It has not been tested whether this cluster enforces network policies".to_owned()
+            }
+            Enforcement::Unclear(reason) => {
+                format!("It is unknown whether this cluster enforces network policies: {reason}")
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_not_tried_is_not_claimed() {
+        let found = |policies| Found {
+            policies,
+            ..Found::default()
+        };
+        let untried = found(Enforcement::Untried).enforced();
+        assert!(untried.contains("It has not been tested"), "{untried}");
+        let unclear = found(Enforcement::Unclear("why".to_owned())).enforced();
+        assert!(
+            unclear.ends_with("enforces network policies: why"),
+            "{unclear}"
+        );
+        let opened = Found {
+            openings: vec!["for-debugging".to_owned()],
+            ..found(Enforcement::Enforced)
+        };
+        let opened = opened.enforced();
+        assert!(opened.contains("are enforced"), "{opened}");
+        assert!(
+            opened.ends_with("of the namespace: for-debugging"),
+            "{opened}"
+        );
+    }
+}

@@ -1,0 +1,162 @@
+//! What somebody wants, read from an update of the Bot API.
+
+use serde_json::Value;
+
+use crate::command;
+
+/// Somebody wants something.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Intent {
+    pub update_id: i64,
+    /// Their number at Telegram.
+    pub sender: i64,
+    /// Where they are answered; none: only whoever pressed the button sees what became of it.
+    pub chat: Option<i64>,
+    /// The button's press, which Telegram wants to have answered.
+    pub press: Option<String>,
+    pub command: &'static str,
+    pub arguments: Value,
+}
+
+impl Intent {
+    /// What an update asks for. None for all else: Telegram tells of more than we know, and adds to
+    /// it. Only a private chat can command; in others there are buttons, and answers to questions.
+    pub fn of(update: &Value) -> Option<Self> {
+        let update_id = update_id(update)?;
+        if let Some(message) = update.get("message") {
+            // The database has no such character.
+            let text = message.get("text")?.as_str()?.replace('\0', " ");
+            let decided = decided(message, &text);
+            let chat = match &decided {
+                Some(_) => number(message, "/chat/id")?,
+                None => private_chat(message)?,
+            };
+            let (command, arguments) = decided.unwrap_or_else(|| command::read(&text));
+            return Some(Self {
+                update_id,
+                sender: number(message, "/from/id")?,
+                chat: Some(chat),
+                press: None,
+                command,
+                arguments,
+            });
+        }
+        let press = update.get("callback_query")?;
+        let (command, arguments) = command::pressed(press.get("data")?.as_str()?)?;
+        let chat = press.get("message").and_then(private_chat);
+        Some(Self {
+            update_id,
+            sender: number(press, "/from/id")?,
+            // The message itself shows what became of an approval.
+            chat: chat.filter(|_| command != "decide"),
+            press: Some(press.get("id")?.as_str()?.to_owned()),
+            command,
+            arguments,
+        })
+    }
+
+    /// The same person told that it could not be done.
+    pub fn given_up(&self) -> Self {
+        Self {
+            command: "failed",
+            arguments: Value::Object(serde_json::Map::new()),
+            ..self.clone()
+        }
+    }
+}
+
+/// By which Telegram knows an update.
+pub fn update_id(update: &Value) -> Option<i64> {
+    number(update, "/update_id")
+}
+
+/// What a message decides that answers another.
+fn decided(message: &Value, text: &str) -> Option<command::Command> {
+    let answered = number(message, "/reply_to_message/message_id")?;
+    command::decided(text, number(message, "/chat/id")?, answered)
+}
+
+fn private_chat(message: &Value) -> Option<i64> {
+    let is_private = message.pointer("/chat/type")?.as_str()? == "private";
+    number(message, "/chat/id").filter(|_| is_private)
+}
+
+fn number(value: &Value, pointer: &str) -> Option<i64> {
+    value.pointer(pointer)?.as_i64()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn message(chat: Value, text: &str) -> Value {
+        json!({"update_id": 7, "message": {
+            "message_id": 1, "from": {"id": 42, "is_bot": false}, "chat": chat, "text": text,
+        }})
+    }
+
+    #[test]
+    fn only_a_private_chat_can_command() {
+        let private = json!({"id": 42, "type": "private"});
+        let wish = Intent::of(&message(private, "/status")).expect("a wish");
+        assert_eq!(
+            (wish.sender, wish.chat, wish.command),
+            (42, Some(42), "status")
+        );
+        for kind in ["group", "supergroup", "channel"] {
+            let group = json!({"id": -42, "type": kind});
+            assert_eq!(Intent::of(&message(group, "/stop now")), None, "{kind}");
+        }
+    }
+
+    #[test]
+    fn a_button_counts_in_every_chat() {
+        for kind in ["private", "supergroup"] {
+            let data = "approve:01890000-0000-7000-8000-000000000001";
+            let chat = json!({"id": -1, "type": kind});
+            let update = json!({"update_id": 7, "callback_query": {
+                "id": "99", "from": {"id": 42}, "data": data,
+                "message": {"message_id": 5, "chat": chat, "date": 0},
+            }});
+            let wish = Intent::of(&update).expect("a wish");
+            assert_eq!((wish.command, wish.chat), ("decide", None));
+            assert_eq!(wish.press.as_deref(), Some("99"));
+        }
+    }
+
+    #[test]
+    fn an_answer_to_a_question_counts_in_every_chat() {
+        let mut update = message(json!({"id": -42, "type": "supergroup"}), "/reject why");
+        assert_eq!(Intent::of(&update), None, "it answers nothing");
+        update["message"]["reply_to_message"] = json!({"message_id": 5});
+        let wish = Intent::of(&update).expect("a wish");
+        assert_eq!((wish.command, wish.chat), ("decide", Some(-42)));
+        assert_eq!(wish.arguments["message_id"], 5);
+        update["message"]["text"] = json!("why?");
+        assert_eq!(Intent::of(&update), None, "people talk to each other");
+    }
+
+    #[test]
+    fn what_telegram_may_tell_beside_that_asks_for_nothing() {
+        let private = json!({"id": 42, "type": "private"});
+        for update in [
+            json!(null),
+            json!([]),
+            json!({}),
+            json!({"update_id": "7"}),
+            json!({"update_id": 1e300, "message": {}}),
+            json!({"update_id": 7, "message": null}),
+            json!({"update_id": 7, "message": {"text": "/status"}}),
+            json!({"update_id": 7, "message": {"text": "/status", "chat": private}}),
+            json!({"update_id": 7, "message": {"photo": [], "from": {"id": 1}, "chat": private}}),
+            json!({"update_id": 7, "edited_message": {"text": "/status"}}),
+            json!({"update_id": 7, "callback_query": {"id": "1", "from": {"id": 1}}}),
+            json!({"update_id": 7, "callback_query": {"id": "1", "data": "stop", "from": null}}),
+            json!({"update_id": 7, "my_chat_member": {}}),
+        ] {
+            assert_eq!(Intent::of(&update), None, "{update}");
+        }
+    }
+}
