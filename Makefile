@@ -83,4 +83,4 @@ dist: devart
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
 	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 13 minutes on 2 cores."
-	cargo build --release --locked --bin devart
+	cargo build --release --locked --bin devart --bin devart-dev

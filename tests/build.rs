@@ -1,5 +1,5 @@
 //! Turns what this machine lacks into `cfg` names, so that the tests that need it are reported as
-//! ignored. `devart setup --tests` writes the list (services/cli/stack/src/setup/lacking.rs).
+//! ignored. `devart setup --tests` writes the list (dev/stack/src/setup/lacking.rs).
 
 const LIST: &str = "../.devart/tools/lacking";
 const NAMES: [&str; 5] = ["kubernetes", "model", "namespaces", "pgbouncer", "root"];

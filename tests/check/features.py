@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from repository import ROOT, Finding, report
 
-# As `devart setup` builds (services/cli/stack/src/setup/compile.rs).
+# As `devart setup` builds (dev/stack/src/setup/compile.rs).
 _WITH_EXTENSION = (
     "--workspace",
     "--exclude=devart-tests",

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { signedIn, sql, until } from "./surroundings.mjs";
 
 const ROOT = `${import.meta.dirname}/../..`;
-const PAYLOAD = readFileSync(`${ROOT}/services/cli/demo/src/pull_request.opened.json`, "utf8");
+const PAYLOAD = readFileSync(`${ROOT}/dev/demo/src/pull_request.opened.json`, "utf8");
 const GUID = "72d3162e-cc78-11e3-81ab-4c9367dc0958";
 
 const quoted = (text) => `'${text.replaceAll("'", "''")}'`;

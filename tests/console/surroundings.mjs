@@ -184,12 +184,12 @@ export function sqlFile(file, ...options) {
 
 /** Two weeks of work, as a new installation has them to look at. Nothing else may be there yet. */
 export function makeHistory() {
-  sqlFile(`${ROOT}/services/cli/demo/src/history.sql`, "-1");
+  sqlFile(`${ROOT}/dev/demo/src/history.sql`, "-1");
 }
 
 /** One of each thing that the console shows. */
 export function makeThings() {
-  const delivery = readFileSync(`${ROOT}/services/cli/demo/src/pull_request.opened.json`, "utf8");
+  const delivery = readFileSync(`${ROOT}/dev/demo/src/pull_request.opened.json`, "utf8");
   sqlFile(`${import.meta.dirname}/things.sql`, "-v", `delivery=${delivery}`);
 }
 

@@ -9,7 +9,7 @@ use super::api::Api;
 use super::http::{Answer, send};
 
 /// A delivery as GitHub documents it.
-pub const PAYLOAD: &str = include_str!("../../services/cli/demo/src/pull_request.opened.json");
+pub const PAYLOAD: &str = include_str!("../../dev/demo/src/pull_request.opened.json");
 
 /// What the bridge to GitHub delivers.
 pub fn topics() -> &'static [&'static str] {

@@ -1,14 +1,16 @@
 //! The `devart` command: reads its arguments and calls the library.
 
+mod handover;
 mod help;
 
-use std::ffi::OsString;
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use devart_cli::DevCommand;
 use devart_common::layout::Layout;
-use devart_common::{output, say, warn};
+use devart_common::{output, say};
+use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
     outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
@@ -17,9 +19,6 @@ use devart_operator::commands::{
 use devart_operator::people::Role;
 use devart_operator::table::Format;
 use devart_operator::{names, remote};
-use devart_stack::commands::{doctor, down, init, stand_in, status, up, with_assertions};
-use devart_stack::{logs, setup, supervisor};
-use nix::sys::stat::{Mode, umask};
 
 /// A control plane for GenAI agents, inside Postgres.
 #[derive(Parser)]
@@ -31,41 +30,8 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Build, migrate and start the local stack; print its URLs and login
-    Up {
-        /// Run in the foreground and show the logs; Ctrl-C stops the stack
-        #[arg(long)]
-        foreground: bool,
-        /// Do not run the demo, even on an empty database
-        #[arg(long)]
-        no_demo: bool,
-        /// Skip installing and compiling; use the programs next to this one
-        #[arg(long)]
-        no_setup: bool,
-    },
-    /// Stop the local stack
-    Down,
-    /// Install and build everything without starting it
-    Setup {
-        /// Also install the test dependencies
-        #[arg(long)]
-        tests: bool,
-    },
-    /// Show the health of each part
-    Status,
-    /// Diagnose problems and suggest fixes
-    Doctor,
-    #[command(about = logs::about())]
-    Logs {
-        /// Name of the log
-        name: String,
-        /// Keep printing new lines
-        #[arg(short, long)]
-        follow: bool,
-        /// Number of recent lines to show
-        #[arg(short = 'n', long, default_value_t = 50)]
-        lines: usize,
-    },
+    #[command(flatten)]
+    Dev(DevCommand),
     /// Prepare a database of your own, and write each service's environment
     Init(Box<init::Init>),
     /// Migrate a database to the current schema
@@ -166,31 +132,6 @@ enum Command {
     Costs(costs::Costs),
     /// Explain why a task has not finished, or list stuck tasks
     Why(why::Why),
-    /// Run the demo: crash recovery, budgets, sandboxes and approvals
-    Demo,
-    /// Stand in for the system outside of a bridge (what `up` starts as long as none is chosen)
-    #[command(hide = true)]
-    StandIn {
-        /// The bridge, or `mail`
-        bridge: String,
-        #[arg(long)]
-        port: u16,
-    },
-    /// Be the agent that the demo leaves (what the supervisor runs)
-    #[command(hide = true)]
-    DemoAgent,
-    /// Run a command with a PostgreSQL that has assertions (what `make test-assertions` does)
-    #[command(hide = true)]
-    WithAssertions {
-        #[arg(required = true, trailing_var_arg = true)]
-        command: Vec<OsString>,
-    },
-    /// Own the servers (what `up` starts in the background)
-    #[command(hide = true)]
-    Supervise {
-        #[arg(long)]
-        echo: bool,
-    },
 }
 
 #[derive(Subcommand)]
@@ -210,65 +151,21 @@ enum Agent {
 }
 
 fn main() -> ExitCode {
-    // What is private has a mode of its own. The rest must be readable for the servers' users, also
-    // when a narrow umask would close it.
-    umask(Mode::S_IWGRP | Mode::S_IWOTH);
     let matches = help::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let done = match arguments.command {
-        // It brings a runtime of its own, on this thread.
-        Command::Supervise { echo } => Layout::find().and_then(|it| supervisor::run(&it, echo)),
-        command => run(command),
-    };
-    match done {
-        Ok(()) if output::failure().is_some() => {
-            let why = output::failure().unwrap_or_default();
-            warn!("devart: not everything could be printed: {why}");
-            ExitCode::FAILURE
-        }
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // The causes in one sentence; a backtrace would help nobody here.
-            warn!("devart: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
+    devart_cli::main(|| run(arguments.command))
 }
 
 #[tokio::main]
 async fn run(command: Command) -> Result<()> {
     match command {
-        Command::Up {
-            foreground,
-            no_demo,
-            no_setup,
-        } => {
-            let layout = Layout::find()?;
-            let options = up::Options {
-                foreground,
-                setup: !no_setup,
-            };
-            let demonstrate = async |database_url: &str| match no_demo {
-                true => Ok(()),
-                false => devart_demo::first_start(&layout, database_url).await,
-            };
-            up::run(&layout, options, demonstrate).await
-        }
-        Command::Down => down::run(&Layout::find()?),
-        Command::Setup { tests } => setup::run(&Layout::find()?, tests).map(drop),
         Command::Init(it) => init::run(*it).await,
-        Command::Status if Layout::find().is_err() => status::run_deployed().await,
-        Command::Doctor if Layout::find().is_err() => doctor::deployed::run().await,
+        Command::Dev(DevCommand::Status) if Layout::find().is_err() => status::run().await,
+        Command::Dev(DevCommand::Doctor) if Layout::find().is_err() => doctor::run().await,
+        Command::Dev(command) => handover::run(&command),
         Command::Token { role, hours } if Layout::find().is_err() => {
             print(token::make_deployed(role, hours).await)
         }
-        Command::Status => status::run(&Layout::find()?).await,
-        Command::Doctor => doctor::run(&Layout::find()?).await,
-        Command::Logs {
-            name,
-            follow,
-            lines,
-        } => logs::show(&Layout::find()?, &name, lines, follow),
         Command::Migrate { database_url } => migrate::run(database_url).await,
         Command::Backup(it) => backup::run(it).await,
         Command::Restore(it) => restore::run(it).await,
@@ -309,11 +206,6 @@ async fn run(command: Command) -> Result<()> {
         Command::Resume(it) => stop::resume(&it).await,
         Command::Costs(it) => costs::run(&it).await,
         Command::Why(it) => why::run(&it).await,
-        Command::Demo => devart_demo::run(&Layout::find()?).await,
-        Command::DemoAgent => devart_demo::resident::run().await,
-        Command::WithAssertions { command } => with_assertions::run(&Layout::find()?, &command),
-        Command::StandIn { bridge, port } => stand_in::run(&bridge, port).await,
-        Command::Supervise { .. } => unreachable!("main runs it without this runtime"),
     }
 }
 

@@ -1,4 +1,4 @@
-// What set-up builds where Go is and micromamba is not (services/cli/stack/src/setup/kubernetes.rs): the API
+// What set-up builds where Go is and micromamba is not (dev/stack/src/setup/kubernetes.rs): the API
 // server of Kubernetes and its controllers. The parts that it replaces by folders of its own
 // repository are modules, too: v0.A.B for v1.A.B.
 module devart/tests/servers/kubernetes/programs

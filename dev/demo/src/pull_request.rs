@@ -1,0 +1,126 @@
+//! What people see on the demo's pull request, read from the stand-in for GitHub that the
+//! installation runs as long as it has no App.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_kit::http_client;
+use devart_stack::bridges::BRIDGES;
+use devart_stack::ports::Ports;
+use devart_stack::{health, mocks};
+use reqwest::{Client, Response};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::delivery::Delivery;
+
+/// How long the last word may be under way.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// The pull request at the stand-in.
+pub struct PullRequest {
+    client: Client,
+    stand_in: String,
+    /// Repository and number.
+    name: String,
+}
+
+/// What is on it.
+#[derive(Debug, Default, Deserialize)]
+pub struct Seen {
+    #[serde(default)]
+    pub reviews: Vec<Review>,
+    #[serde(default)]
+    pub checks: Vec<Check>,
+}
+
+/// A review with its remarks.
+#[derive(Debug, Deserialize)]
+pub struct Review {
+    pub body: String,
+    pub comments: Vec<Remark>,
+}
+
+/// A remark on a line.
+#[derive(Debug, Deserialize)]
+pub struct Remark {
+    pub path: String,
+    pub line: u32,
+    pub body: String,
+}
+
+/// A check run beside the commit.
+#[derive(Debug, Deserialize)]
+pub struct Check {
+    pub name: String,
+    pub status: String,
+    pub conclusion: Option<String>,
+    pub title: Option<String>,
+}
+
+impl PullRequest {
+    /// Opens the one that is delivered; none where devart speaks to GitHub itself, which knows
+    /// nothing of it.
+    pub async fn open(
+        layout: &Layout,
+        installation: &Installation,
+        delivery: &Delivery,
+    ) -> Result<Option<Self>> {
+        let bridge = BRIDGES.iter().find(|it| it.name == "github");
+        let bridge = bridge.context("there is no bridge to GitHub")?;
+        let Some(stand_in) = mocks::in_use(bridge, |setting| installation.has(setting)) else {
+            return Ok(None);
+        };
+        let ports = Ports::recorded(&layout.ports_file()).context("no ports are recorded")?;
+        let client = http_client::local().timeout(Duration::from_secs(5)).build();
+        let opened = Self {
+            client: client.context("making an HTTP client")?,
+            stand_in: health::local_url(ports.of(stand_in.part)?),
+            name: delivery.subject.clone(),
+        };
+        let known = opened
+            .client
+            .post(opened.at("_deliveries"))
+            .header("Content-Type", "application/json")
+            .body(delivery.body.clone())
+            .send();
+        let known = known.await.and_then(Response::error_for_status);
+        known.context("the mock of GitHub does not take the pull request")?;
+        Ok(Some(opened))
+    }
+
+    /// Waits until it has a review, and its check has ended; gives all that is there then.
+    pub async fn reviewed(&self) -> Result<Seen> {
+        let started = Instant::now();
+        loop {
+            let seen = self.look().await?;
+            let has_ended = seen.checks.iter().any(|it| it.status == "completed");
+            if has_ended && !seen.reviews.is_empty() {
+                return Ok(seen);
+            }
+            ensure!(
+                started.elapsed() < PATIENCE,
+                "GitHub has not heard about the review within {PATIENCE:?}; see: devart outbox list, \
+                 devart logs github. It shows {seen:?}"
+            );
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    async fn look(&self) -> Result<Seen> {
+        let answer = self.client.get(self.at("_seen")).send();
+        let answer = answer.await;
+        let answer = answer.context("the mock of GitHub does not answer")?;
+        let mut all: Value = answer.json().await.context("reading pull requests")?;
+        match all[&self.name].take() {
+            Value::Null => Ok(Seen::default()),
+            seen => serde_json::from_value(seen).context("reading the pull request"),
+        }
+    }
+
+    fn at(&self, path: &str) -> String {
+        format!("{}/{path}", self.stand_in)
+    }
+}

@@ -1,0 +1,63 @@
+//! The development program: the local stack, the mock servers and the demo. It is not shipped.
+//! `devart` hands these commands over to it.
+
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Parser;
+use devart_cli::DevCommand;
+use devart_common::layout::Layout;
+use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions};
+use devart_stack::{logs, setup, supervisor};
+
+/// Runs devart from a clone.
+#[derive(Parser)]
+#[command(version)]
+struct Arguments {
+    #[command(subcommand)]
+    command: DevCommand,
+}
+
+fn main() -> ExitCode {
+    devart_cli::main(|| match Arguments::parse().command {
+        // The supervisor starts its own runtime on this thread.
+        DevCommand::Supervise { echo } => supervisor::run(&Layout::find()?, echo),
+        command => run(command),
+    })
+}
+
+#[tokio::main]
+async fn run(command: DevCommand) -> Result<()> {
+    match command {
+        DevCommand::Up {
+            foreground,
+            no_demo,
+            no_setup,
+        } => {
+            let layout = Layout::find()?;
+            let options = up::Options {
+                foreground,
+                setup: !no_setup,
+            };
+            let demonstrate = async |database_url: &str| match no_demo {
+                true => Ok(()),
+                false => devart_demo::first_start(&layout, database_url).await,
+            };
+            up::run(&layout, options, demonstrate).await
+        }
+        DevCommand::Down => down::run(&Layout::find()?),
+        DevCommand::Setup { tests } => setup::run(&Layout::find()?, tests).map(drop),
+        DevCommand::Status => status::run(&Layout::find()?).await,
+        DevCommand::Doctor => doctor::run(&Layout::find()?).await,
+        DevCommand::Logs {
+            name,
+            follow,
+            lines,
+        } => logs::show(&Layout::find()?, &name, lines, follow),
+        DevCommand::Demo => devart_demo::run(&Layout::find()?).await,
+        DevCommand::DemoAgent => devart_demo::resident::run().await,
+        DevCommand::WithAssertions { command } => with_assertions::run(&Layout::find()?, &command),
+        DevCommand::StandIn { bridge, port } => stand_in::run(&bridge, port).await,
+        DevCommand::Supervise { .. } => unreachable!("main runs it without this runtime"),
+    }
+}

@@ -1,0 +1,42 @@
+//! The model gateway as a part of an installation, with the mock provider and its model.
+
+use anyhow::{Context, Result};
+use sqlx::PgConnection;
+
+pub use devart_deployment::gateway::{BIND, DATABASE_URL, PART, PROGRAM, ROLE, URL};
+
+/// The setting that gives it the provider `mock`.
+pub const MOCK_URL: &str = "GATEWAY_PROVIDER_MOCK_URL";
+
+/// The model of the mock provider.
+pub const MOCK_MODEL: &str = "mock";
+
+/// Settings of the bridge that embeds knowledge, which it is given too.
+pub const SHARED: [&str; 2] = ["OPENAI_API_KEY", "OPENAI_BASE_URL"];
+
+/// Whether no other process is given this setting.
+pub fn owns(setting: &str) -> bool {
+    setting != URL && (setting.starts_with("GATEWAY_") || setting.starts_with("ANTHROPIC_"))
+}
+
+/// Whether the setting configures a provider: once chosen, it is kept as secrets are.
+pub fn is_of_provider(setting: &str) -> bool {
+    setting.starts_with("GATEWAY_PROVIDER_")
+        || ["ANTHROPIC_API_KEY", "ANTHROPIC_BASE_URL"].contains(&setting)
+}
+
+/// Adds the mock model, once: a user who removes it does not get it back.
+pub async fn add_mock_model(connection: &mut PgConnection) -> Result<()> {
+    sqlx::query(
+        "select devart.update_service(
+             devart.add_model(
+                 $1, 'mock', input_price => 1, output_price => 4, budget_usd => 5, period => 'day'),
+             '{\"description\": \"A mock: canned replies at made-up prices. No model is called.\"}')
+         where not exists (select from devart.service_registry s where s.name = $1)",
+    )
+    .bind(MOCK_MODEL)
+    .execute(connection)
+    .await
+    .context("adding the mock model")?;
+    Ok(())
+}

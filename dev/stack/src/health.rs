@@ -1,0 +1,116 @@
+//! Whether each part of an installation works, asked of the part itself.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail};
+use devart_common::installation::Installation;
+use devart_common::layout::Layout;
+use devart_mocks::StandIn;
+
+use crate::bridges::{BRIDGES, Bridge};
+use crate::ports::Ports;
+use crate::rabbitmq::{self, Login};
+use crate::{gateway, mocks, realtime, supervisor};
+
+pub use devart_deployment::probe::{
+    PartHealth, WrongPassword, local_url, migrations, postgres, ready,
+};
+
+/// Asks every part.
+pub async fn all(layout: &Layout) -> Result<Vec<PartHealth>> {
+    let installation = Installation::open(layout)?;
+    let ports =
+        Ports::recorded(&layout.ports_file()).context("no ports are recorded; run `devart up`")?;
+    let database_url = installation.database_url()?;
+    let mut outcomes = vec![
+        ("supervisor", supervisor(layout)),
+        ("postgres", postgres(database_url).await),
+        ("migrations", migrations(database_url).await),
+        ("rabbitmq", recorded_broker(&installation, &ports).await),
+        ("api", ready(installation.get("API_URL")?).await),
+    ];
+    if realtime::is_part_of(layout)? {
+        let url = local_url(ports.of(realtime::PART)?);
+        outcomes.push((realtime::PART, ready(&url).await));
+    }
+    let url = local_url(ports.of(gateway::PART)?);
+    outcomes.push((gateway::PART, ready(&url).await));
+    for it in &BRIDGES {
+        outcomes.push((it.part, bridge(it, &installation, &ports).await));
+    }
+    Ok(outcomes
+        .into_iter()
+        .map(|(name, outcome)| PartHealth { name, outcome })
+        .collect())
+}
+
+async fn bridge(bridge: &Bridge, installation: &Installation, ports: &Ports) -> Result<String> {
+    let well = ready(&local_url(ports.of(bridge.part)?)).await?;
+    Ok(match mocks::in_use(bridge, |name| installation.has(name)) {
+        None => well,
+        Some(StandIn {
+            instead_of, takes, ..
+        }) => format!("{well}; no {instead_of} is set, so a mock receives the {takes}"),
+    })
+}
+
+fn supervisor(layout: &Layout) -> Result<String> {
+    let pid = supervisor::running(layout)?.context("not running")?;
+    let recorded = supervisor::record::read(&layout.run_dir().join("parts.json"));
+    let parts = recorded.map(|it| it.parts).unwrap_or_default();
+    let restarts: u32 = parts.values().map(|part| part.restarts).sum();
+    Ok(format!(
+        "pid {pid}, {} parts, {restarts} restarts",
+        parts.len()
+    ))
+}
+
+async fn recorded_broker(installation: &Installation, ports: &Ports) -> Result<String> {
+    let password = installation.broker_password();
+    rabbitmq(ports.rabbitmq.clients, &password.unwrap_or_default()).await
+}
+
+/// Whether the broker lets us in.
+pub async fn rabbitmq(port: u16, password: &str) -> Result<String> {
+    let password = password.to_owned();
+    let login = tokio::task::spawn_blocking(move || rabbitmq::login(port, &password));
+    match login.await.context("asking the broker")? {
+        Login::Accepted => Ok(format!("answers on port {port}")),
+        Login::Refused => Err(WrongPassword.into()),
+        Login::NoAnswer => bail!("no broker answers on port {port}"),
+    }
+}
+
+/// How long a supervisor may take to be there.
+const SUPERVISOR_START: Duration = Duration::from_secs(5);
+
+/// Asks again and again until the answer is good; fails early when the supervisor is gone, and when
+/// the password is wrong, which does not change by waiting.
+pub async fn wait<F>(layout: &Layout, name: &str, patience: Duration, ask: F) -> Result<String>
+where
+    F: AsyncFn() -> Result<String>,
+{
+    let started = Instant::now();
+    loop {
+        let error = match ask().await {
+            Ok(answer) => return Ok(answer),
+            Err(error) => error,
+        };
+        if error.is::<WrongPassword>() {
+            return Err(error);
+        }
+        if started.elapsed() > SUPERVISOR_START && supervisor::running(layout)?.is_none() {
+            bail!(
+                "the supervisor, which starts {name}, has ended; its log ends:\n{}",
+                crate::logs::tail(layout, "supervisor", 15)
+            );
+        }
+        if started.elapsed() > patience {
+            bail!(
+                "{name} did not become ready ({error:#}); its log ends:\n{}",
+                crate::logs::tail(layout, name, 15)
+            );
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}

@@ -1,0 +1,5 @@
+//! One file for each command.
+
+pub mod doctor;
+pub mod init;
+pub mod status;

@@ -1,0 +1,26 @@
+//! A deployment outside a clone: a database of the operator's own, and one environment file for
+//! each service.
+
+// They panic when the reader has gone or the disk is full; `output` does not.
+#![deny(clippy::print_stdout, clippy::print_stderr)]
+
+#[macro_use]
+extern crate devart_common;
+
+pub mod bridges;
+pub mod checks;
+pub mod commands;
+pub mod environment;
+pub mod files;
+pub mod gateway;
+pub mod health;
+pub mod logins;
+pub mod probe;
+pub mod realtime;
+pub mod requirements;
+pub mod sandboxes;
+
+/// An environment variable, unless it is empty.
+pub fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}

@@ -1,0 +1,94 @@
+//! Health probes for the database and the services.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use devart_common::database;
+use devart_kit::http_client;
+use sqlx::{Connection, PgConnection};
+
+/// How long one question may take.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// A server that has another password than `.devart/env`. `devart up` mends it.
+#[derive(Debug)]
+pub struct WrongPassword;
+
+impl std::fmt::Display for WrongPassword {
+    fn fmt(&self, f: &mut std::fmt::Formatter) -> std::fmt::Result {
+        f.write_str("its password differs from the one in .devart/env")
+    }
+}
+
+impl std::error::Error for WrongPassword {}
+
+/// One part and how it is.
+#[derive(Debug)]
+pub struct PartHealth {
+    /// The part.
+    pub name: &'static str,
+    /// What it said, or why it is not well.
+    pub outcome: Result<String>,
+}
+
+/// The server's version.
+pub async fn postgres(database_url: &str) -> Result<String> {
+    let mut connection = connect(database_url).await?;
+    let version: String = sqlx::query_scalar("select current_setting('server_version')")
+        .fetch_one(&mut connection)
+        .await
+        .context("asking for the version")?;
+    connection.close().await.context("closing the connection")?;
+    Ok(format!("PostgreSQL {version}"))
+}
+
+/// Connects, unless the database takes too long.
+pub async fn connect(database_url: &str) -> Result<PgConnection> {
+    const INVALID_PASSWORD: &str = "28P01";
+    let connected = tokio::time::timeout(PATIENCE, database::connect(database_url)).await;
+    connected.context("no answer")?.map_err(|error| {
+        let refused = error.downcast_ref::<sqlx::Error>();
+        let refused = refused.and_then(|it| it.as_database_error()?.code());
+        if refused.as_deref() == Some(INVALID_PASSWORD) {
+            return WrongPassword.into();
+        }
+        error
+    })
+}
+
+/// Whether the database has every migration.
+pub async fn migrations(database_url: &str) -> Result<String> {
+    match tokio::time::timeout(PATIENCE, devart_migrate::outstanding(database_url))
+        .await
+        .context("no answer")??
+    {
+        0 => Ok("current".to_owned()),
+        count => bail!("{count} not applied"),
+    }
+}
+
+/// Where one of our services answers whether it is ready.
+pub fn local_url(port: u16) -> String {
+    format!("http://127.0.0.1:{port}")
+}
+
+/// Whether a service does its work: what it needs is there, and the database migrated.
+pub async fn ready(url: &str) -> Result<String> {
+    let client = http_client::local()
+        .timeout(PATIENCE)
+        .build()
+        .context("making an HTTP client")?;
+    let answer = client
+        .get(format!("{url}/readyz"))
+        .send()
+        .await
+        .with_context(|| format!("no answer from {url}"))?;
+    if !answer.status().is_success() {
+        bail!(
+            "not ready: {} {}",
+            answer.status(),
+            answer.text().await.unwrap_or_default()
+        );
+    }
+    Ok(format!("ready at {url}"))
+}

@@ -1,0 +1,22 @@
+//! The realtime service's names and settings.
+
+/// Its name among the parts, and its log's.
+pub const PART: &str = "realtime";
+
+/// Its program.
+pub const PROGRAM: &str = "devart-realtime";
+
+/// The role that it logs in as.
+pub const ROLE: &str = "devart_realtime";
+
+/// What the names of its settings begin with.
+pub const PREFIX: &str = "REALTIME_";
+
+/// The setting with the connection string of its role.
+pub const DATABASE_URL: &str = "REALTIME_DATABASE_URL";
+
+/// The setting with the address that it serves.
+pub const BIND: &str = "REALTIME_BIND";
+
+/// The API's setting with the same address.
+pub const URL: &str = "REALTIME_URL";
