@@ -9,6 +9,7 @@ mod demo;
 mod doctor;
 mod doctor_of_machine;
 mod life;
+mod reload;
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, symlink};

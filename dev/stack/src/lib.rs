@@ -23,5 +23,6 @@ pub mod secrets;
 pub mod setup;
 pub mod shell;
 pub mod supervisor;
+mod tool_servers;
 
 pub use devart_deployment::{bridges, sandboxes};

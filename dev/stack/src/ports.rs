@@ -94,18 +94,26 @@ fn parts() -> Vec<(&'static str, Port)> {
 }
 
 impl Ports {
-    /// The ports recorded in `file`, overridden by the environment, completed with free ones; then
-    /// recorded again.
+    /// The ports recorded in `file`, overridden by the environment, completed with free ones.
     pub fn settle(file: &Path, chosen: &BTreeMap<String, String>) -> Result<Self> {
-        let recorded = env_file::read(file)?;
-        let ports = Self::choose(chosen, &recorded, is_free)?;
+        Self::choose(chosen, &env_file::read(file)?, is_free)
+    }
+
+    /// Records the ports in `file`.
+    pub fn write(&self, file: &Path) -> Result<()> {
         env_file::write(
             file,
             "Ports of this installation; chosen on the first run. Delete to choose again.",
-            &ports.entries(),
+            &self.entries(),
             0o644,
-        )?;
-        Ok(ports)
+        )
+    }
+
+    /// The ports of Postgres, RabbitMQ, the API and the selected parts.
+    pub fn only(&self, is_selected: impl Fn(&str) -> bool) -> Self {
+        let mut ports = self.clone();
+        ports.parts.retain(|part, _| is_selected(part));
+        ports
     }
 
     /// The ports recorded in `file`; none when `devart up` has not run yet. Bridges that are newer
@@ -201,11 +209,18 @@ impl Ports {
 
     /// Fails with a sentence when a port is in use. To be asked while none of our own servers runs.
     pub fn require_free(&self) -> Result<()> {
+        self.require_free_except(None)
+    }
+
+    /// The same while the stack is running on the ports in `ours`.
+    pub fn require_free_except(&self, ours: Option<&Self>) -> Result<()> {
+        let ours = ours.map(Self::known).unwrap_or_default();
+        let is_foreign = |it: &Taken| ours.iter().all(|(_, number)| *number != it.number);
         if let Some(Taken {
             number,
             what,
             variable,
-        }) = self.taken().first()
+        }) = self.taken().into_iter().find(is_foreign)
         {
             bail!(
                 "port {number} for {what} is used by another program; stop that program, or \

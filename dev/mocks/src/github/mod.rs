@@ -108,9 +108,11 @@ pub fn private_key() -> String {
 }
 
 fn settings(port: u16) -> Vec<(&'static str, String)> {
+    // A new key would make the supervisor restart the bridge at every reload.
+    static KEY: std::sync::LazyLock<String> = std::sync::LazyLock::new(private_key);
     vec![
         ("GITHUB_APP_ID", world::APP.to_string()),
-        ("GITHUB_APP_PRIVATE_KEY", private_key()),
+        ("GITHUB_APP_PRIVATE_KEY", KEY.clone()),
         ("GITHUB_API_URL", url(port)),
     ]
 }

@@ -97,10 +97,10 @@ async fn start_servers(
         answer => answer,
     }?;
     servers.cluster.create_database(OWNER)?;
-    let verb = if servers.started {
-        "started"
-    } else {
-        "running"
+    let verb = match (servers.started, servers.restarted.join(", ").as_str()) {
+        (true, _) => "started".to_owned(),
+        (false, "") => "running".to_owned(),
+        (false, services) => format!("running; new settings restarted {services}"),
     };
     Ok((servers, format!("{what} {verb}")))
 }

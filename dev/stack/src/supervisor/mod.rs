@@ -5,11 +5,13 @@ mod backoff;
 mod child;
 pub mod demo_agent;
 pub mod environment;
+mod group;
 mod log;
 pub mod orphans;
 pub mod parts;
 pub mod process;
 pub mod record;
+pub mod reload;
 
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
@@ -22,10 +24,9 @@ use devart_common::{env_file, ownership};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::watch;
 
 use crate::lock::try_lock;
-use child::Child;
+use group::Group;
 use process::Process;
 use record::Record;
 
@@ -49,48 +50,60 @@ pub fn run(layout: &Layout, echo: bool) -> Result<()> {
         .enable_all()
         .build()
         .context("starting the runtime")?;
-    let result = tokio::task::LocalSet::new()
-        .block_on(&runtime, supervise(layout, parts::all(layout)?, echo));
+    let result = tokio::task::LocalSet::new().block_on(&runtime, supervise(layout, echo));
     let _ = std::fs::remove_file(pid_file);
     result
 }
 
-async fn supervise(layout: &Layout, parts: Vec<Part>, echo: bool) -> Result<()> {
+async fn supervise(layout: &Layout, echo: bool) -> Result<()> {
     let mut terminate = signal(SignalKind::terminate()).context("listening for SIGTERM")?;
     let mut interrupt = signal(SignalKind::interrupt()).context("listening for SIGINT")?;
     let record = Record::at(layout.run_dir().join("parts.json"), layout.repo.clone());
-    let start = |part: Part| {
-        let (stop, stopped) = watch::channel(false);
-        let child = Child::new(part, layout.log_dir(), echo, record.clone());
-        (stop, tokio::task::spawn_local(child.run(stopped)))
-    };
-    let mut children: Vec<_> = parts.into_iter().map(start).collect();
+    let group = || Group::new(layout.log_dir(), echo, record.clone());
+    let (mut servers, mut services, mut demo) = (group(), group(), group());
+    let (server_parts, service_parts) = (parts::servers(layout)?, recorded_services(layout)?);
+    servers.set(server_parts).await;
+    services.set(service_parts).await;
     let mut has_demo_agent = false;
     loop {
         tokio::select! {
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
+            () = reload::requested(layout) => {
+                let outcome = async { Ok(services.set(recorded_services(layout)?).await) };
+                if let Err(error) = reload::respond(layout, outcome.await) {
+                    warn!("could not report the outcome of a reload: {error:#}");
+                }
+            }
             () = demo_agent::is_there(layout), if !has_demo_agent => {
                 has_demo_agent = true;
                 match parts::demo_agent(layout) {
-                    Ok(part) => children.push(start(part)),
+                    Ok(part) => drop(demo.set(vec![part]).await),
                     Err(error) => warn!("the demo's agent cannot be started: {error:#}"),
                 }
             }
         }
     }
-    for (stop, task) in children.into_iter().rev() {
-        let _ = stop.send(true);
-        // One that failed is no reason to leave the others running.
-        if let Err(error) = task.await {
-            warn!("a supervising task failed: {error}");
-        }
+    for mut group in [demo, services, servers] {
+        group.set(Vec::new()).await;
     }
     let forced = record.forced();
     if !forced.is_empty() {
         let _ = std::fs::write(forced_file(layout), forced.join("\n"));
     }
     record.clear()
+}
+
+fn recorded_services(layout: &Layout) -> Result<Vec<Part>> {
+    let (ports, secrets) = parts::recorded(layout)?;
+    parts::services(layout, &ports, &secrets)
+}
+
+/// The names of the parts that have a process.
+pub fn running_parts(layout: &Layout) -> Vec<String> {
+    let recorded = record::read(&layout.run_dir().join("parts.json"));
+    let processes = recorded.into_iter().flat_map(record::Recorded::processes);
+    processes.map(|(name, _)| name).collect()
 }
 
 /// Which parts had to be ended by force; read by `devart down`.

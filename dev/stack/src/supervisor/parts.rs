@@ -24,6 +24,7 @@ use crate::ports::Ports;
 use crate::rabbitmq::{AgentLogins, RabbitMq, stop_port_mapper};
 use crate::realtime;
 use crate::secrets::Secrets;
+use crate::tool_servers::ToolServers;
 
 /// How long Postgres may write out what it has, and the broker.
 const POSTGRES_PATIENCE: Duration = Duration::from_secs(60);
@@ -42,17 +43,29 @@ pub fn stop_patience() -> Duration {
     POSTGRES_PATIENCE + RABBITMQ_PATIENCE + SERVICE_PATIENCE * services + forced
 }
 
-/// All parts, prepared from what is recorded in `.devart`.
-pub fn all(layout: &Layout) -> Result<Vec<Part>> {
+/// Postgres and RabbitMQ, which start first.
+pub fn servers(layout: &Layout) -> Result<Vec<Part>> {
+    let (ports, secrets) = recorded(layout)?;
+    Ok(vec![
+        postgres(cluster(layout, &ports, &secrets)?),
+        rabbitmq(layout, &ports, &secrets)?,
+    ])
+}
+
+/// The ports and secrets that `devart up` recorded.
+pub fn recorded(layout: &Layout) -> Result<(Ports, Secrets)> {
     let ports = Ports::recorded(&layout.ports_file())
         .context("nothing is set up here yet; run `devart up`")?;
     let recorded = env_file::read(&layout.env_file())?;
-    let secrets = Secrets::settle(&Default::default(), &recorded);
-    let mut settings = environment::all(layout, &ports, &secrets)?;
-    let mut parts = vec![
-        postgres(cluster(layout, &ports, &secrets)?),
-        rabbitmq(layout, &ports, &secrets)?,
-    ];
+    Ok((ports, Secrets::settle(&Default::default(), &recorded)))
+}
+
+/// devart's services, and the mocks that they use with these settings.
+pub fn services(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Vec<Part>> {
+    let mut settings = environment::all(layout, ports, secrets)?;
+    let tool_servers = ToolServers::recorded(layout)?;
+    settings.retain(|name, _| !tool_servers.private.contains(name));
+    let mut parts = Vec::new();
     if !settings.contains_key(mail::INSTEAD_OF) {
         let port = ports.of(mail::PART)?;
         settings.insert(mail::INSTEAD_OF.to_owned(), mail::url(port));
@@ -70,7 +83,9 @@ pub fn all(layout: &Layout) -> Result<Vec<Part>> {
     }
     let port = ports.of(provider::PART)?;
     parts.push(stand_in(layout, provider::PART, provider::PART, port)?);
-    let of_gateway = environment::of_gateway(settings.clone(), format!("http://127.0.0.1:{port}"));
+    let mut of_gateway =
+        environment::of_gateway(settings.clone(), format!("http://127.0.0.1:{port}"));
+    of_gateway.extend(tool_servers.environment);
     parts.push(service(
         layout,
         gateway::PART,

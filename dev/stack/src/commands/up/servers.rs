@@ -17,6 +17,7 @@ use crate::ports::Ports;
 use crate::secrets::Secrets;
 use crate::supervisor::process::Process;
 use crate::supervisor::{environment, parts};
+use crate::tool_servers::ToolServers;
 use crate::{disk, supervisor};
 
 /// The servers of an installation, started or found running.
@@ -31,13 +32,15 @@ pub struct Servers {
     pub database_url: String,
     /// Whether they had to be started.
     pub started: bool,
+    /// The services that a running supervisor restarted, because their settings changed.
+    pub restarted: Vec<String>,
     foreground: bool,
     in_front: Option<InFront>,
 }
 
 impl Servers {
     /// Settles ports and secrets, then starts the supervisor unless one runs with the same programs
-    /// and settings.
+    /// and ports. That one restarts only the services whose settings changed.
     pub fn start(layout: &Layout, changed: bool, foreground: bool) -> Result<Self> {
         let chosen = crate::secrets::chosen(layout)?;
         let recorded = env_file::read(&layout.env_file())?;
@@ -61,15 +64,27 @@ impl Servers {
         if chosen.contains_key("ADMIN_PASSWORD") {
             people::require_password(&secrets.admin.password).context("ADMIN_PASSWORD")?;
         }
+        let tool_servers = ToolServers::resolve(layout, &chosen, &secrets.entries(&ports)?)?;
+        let services = parts::services(layout, &ports, &secrets)?;
+        let needed = ports.only(|name| services.iter().any(|it| it.name == name));
+        if running {
+            // A port that is taken must not bring down a stack that works.
+            needed.require_free_except(ports_in_use(layout).as_ref())?;
+        }
+        ports.write(&layout.ports_file())?;
+        tool_servers.record(layout)?;
         secrets.before_new_admin().write(layout, &ports)?;
-        let configuration = Configuration::of(layout, &ports, &secrets)?;
+        let configuration = Configuration::of(layout, &ports, &secrets);
         let keep = running && !changed && !foreground && configuration.is_in_force();
         if running && !keep {
             supervisor::stop(layout)?;
         }
-        if !keep {
-            ports.require_free()?;
-        }
+        let restarted = if keep {
+            supervisor::reload::request(layout)?
+        } else {
+            needed.require_free()?;
+            Vec::new()
+        };
         if changed {
             supervisor::database_is_to_be_migrated(layout)?;
         }
@@ -87,6 +102,7 @@ impl Servers {
             cluster,
             database_url,
             started: !keep,
+            restarted,
             foreground,
             in_front,
         })
@@ -151,6 +167,13 @@ impl Drop for InFront {
     }
 }
 
+/// The ports on which the running stack listens.
+fn ports_in_use(layout: &Layout) -> Option<Ports> {
+    let running = supervisor::running_parts(layout);
+    let ports = Ports::recorded(&layout.ports_file())?;
+    Some(ports.only(|name| running.iter().any(|it| it == name)))
+}
+
 fn open_cluster(
     layout: &Layout,
     ports: &Ports,
@@ -178,23 +201,22 @@ fn start_supervisor(layout: &Layout, foreground: bool) -> Result<Option<InFront>
     Ok(None)
 }
 
-/// A fingerprint of everything that the servers were started with.
+/// A fingerprint of the settings whose change restarts the whole stack.
 struct Configuration {
     file: std::path::PathBuf,
     hash: String,
 }
 
 impl Configuration {
-    fn of(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Self> {
+    fn of(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Self {
         let text = format!(
-            "{ports:?}{:?}{:?}",
-            secrets.entries(ports)?,
-            layout.env_overrides()?
+            "{ports:?} {} {} {}",
+            secrets.postgres_password, secrets.rabbitmq_password, secrets.broker_secret
         );
-        Ok(Self {
+        Self {
             file: layout.run_dir().join("configuration"),
             hash: hex::encode(Sha256::digest(text)),
-        })
+        }
     }
 
     fn is_in_force(&self) -> bool {
