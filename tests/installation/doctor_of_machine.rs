@@ -11,6 +11,8 @@ use devart_stack::postgres::Postgres;
 use super::doctor::{Finding, as_printed};
 use super::{Clone, free_ports, text};
 
+const REMOVE: &str = "tools/dpkg --purge curl";
+
 #[tokio::test]
 async fn each_way_out_that_doctor_prints_about_the_machine_leads_out() -> Result<()> {
     let clone = Clone::make(0o755)?;
@@ -28,8 +30,7 @@ async fn each_way_out_that_doctor_prints_about_the_machine_leads_out() -> Result
     clone.mend_in_shell(
         "packages",
         r#"PATH=/nowhere; devart() { tools/devart "$@"; }"#,
-    )?;
-    disk_is_full(&clone)
+    )
 }
 
 fn make_up_machine(clone: &Clone) -> Result<()> {
@@ -41,16 +42,19 @@ fn make_up_machine(clone: &Clone) -> Result<()> {
 }
 
 async fn package_is_missing(clone: &Clone) -> Result<()> {
-    const REMOVE: &str = "tools/dpkg --purge curl";
     clone.must(REMOVE)?;
     let found = clone.finding("packages", "")?.context("curl is there")?;
     ensure!(found.what.ends_with("missing: curl"), "{found:?}");
     let other = found.other_command().context("no other way out")?;
     clone.mend("packages", |_| other.to_owned()).await?;
-    if clone.must("id -u")?.trim() != "0" {
-        eprintln!("devart setup is not tried: behind sudo it would have the machine's packages");
-        return Ok(());
-    }
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_root, ignore = "needs root: sudo would use the machine's packages")]
+async fn setup_installs_a_package_that_doctor_reports_missing() -> Result<()> {
+    let clone = Clone::make(0o755)?;
+    make_up_machine(&clone)?;
     clone.must(REMOVE)?;
     clone.mend("packages", as_printed).await.map(drop)
 }
@@ -67,12 +71,12 @@ fn sources_are_missing(clone: &Clone) -> Result<()> {
 }
 
 /// On a disk of 1,100 MiB, of which builds take 200.
-fn disk_is_full(clone: &Clone) -> Result<()> {
+#[test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+fn the_fix_for_a_full_disk_frees_space() -> Result<()> {
     const SMALL: &str = r#"bwrap --dev-bind / / --size 1153433600 --tmpfs "$PWD/cache" --"#;
-    if !clone.shell(&format!("{SMALL} true"))?.status.success() {
-        eprintln!("not tried: nobody may make namespaces here");
-        return Ok(());
-    }
+    let clone = Clone::make(0o755)?;
+    make_up_machine(&clone)?;
     let full = "mkdir -p cache/devart/target; fallocate -l 200M cache/devart/target/build";
     let on_it = |script: &str| format!("{SMALL} bash -c {}", quote(&format!("{full}; {script}")));
     let said = text(&clone.shell(&on_it("devart doctor"))?);

@@ -20,7 +20,7 @@ pub struct History {
 }
 
 /// Makes it where nobody has registered an agent or a service yet; else gives none. The service that
-/// pays for embeddings does not count: its bridge makes it.
+/// pays for embeddings does not count: its bridge makes it. Nor does the unused mock model.
 ///
 /// # Errors
 /// When the database refuses it.
@@ -29,8 +29,10 @@ pub async fn make(connection: &mut PgConnection) -> Result<Option<History>> {
         "select exists (select from devart.agents) or exists (
              select from devart.service_registry s
              where s.id not in (
-                 select e.service_id from devart_private.embedder e where e.service_id is not null))",
+                 select e.service_id from devart_private.embedder e where e.service_id is not null)
+               and (s.name <> $1 or s.spent_usd > 0))",
     )
+    .bind(devart_stack::gateway::MOCK_MODEL)
     .fetch_one(&mut *connection)
     .await
     .context("looking for agents and services")?;

@@ -47,7 +47,7 @@ set search_path = pg_catalog, pg_temp as $$
         'services', (
             select coalesce(jsonb_object_agg(s.name, jsonb_build_object(
                 'status', s.status,
-                'remaining_usd', case when s.hard_limit
+                'remaining_usd', case when s.hard_limit and s.budget_usd is not null
                     then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end,
                 'deferred', coalesce(s.deferred_until > now(), false))), '{}')
             from devart.service_registry s

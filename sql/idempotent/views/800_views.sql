@@ -17,7 +17,9 @@ group by a.status;
 create or replace view devart.service_status with (security_invoker = true) as
 select
     s.id, s.name, s.description, s.status, s.budget_usd, s.period, s.time_zone, s.spent_usd,
-    s.held_usd, greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) as remaining_usd,
+    s.held_usd,
+    case when s.budget_usd is not null
+        then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end as remaining_usd,
     round(100 * s.spent_usd / nullif(s.budget_usd, 0), 1) as used_percent,
     s.substitute_service_id, u.name as substitute_name, s.alert_thresholds, s.hard_limit,
     s.created_at, s.window_start, nullif(s.window_end, 'infinity') as window_end,

@@ -126,6 +126,7 @@ begin
     elsif not devart_private.sees_all() then
         return;
     end if;
+    perform devart_private.check_time_zone(preview_starts.time_zone);
     for v_place in 1 .. preview_starts.n loop
         v_at := devart_private.next_start(preview_starts.cron, preview_starts.time_zone, v_at);
         exit when v_at is null;

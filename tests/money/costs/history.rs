@@ -16,6 +16,7 @@ async fn two_weeks_of_history_add_up_and_have_one_outlier() -> Result<()> {
     sqlx::query("select devart_private.use_embedder('m', null, '{}', 'embeddings', 0.0000001)")
         .execute(&mut session)
         .await?;
+    devart_stack::gateway::add_mock_model(&mut session).await?;
     let made = history::make(&mut session)
         .await?
         .context("a new installation")?;
