@@ -6,6 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result};
 
+use crate::support::cli::{Folder, run};
 use crate::support::program;
 
 /// `devart` in a directory where nothing is set up.
@@ -92,5 +93,34 @@ fn what_makes_no_sense_is_answered_by_a_sentence() -> Result<()> {
         );
         assert!(!said.contains("panicked"), "{said}");
     }
+    Ok(())
+}
+
+#[test]
+fn an_installed_devart_explains_the_commands_of_a_clone() -> Result<()> {
+    let folder = Folder::new()?;
+    let installed = folder.path("devart");
+    program::copy("devart", installed.as_ref())?;
+    let command = |arguments: &[&str]| {
+        let mut command = Command::new(&installed);
+        command
+            .args(arguments)
+            .current_dir(folder.path(""))
+            .env_clear();
+        run(command.env("CARGO_TARGET_DIR", folder.path("target")))
+    };
+    assert!(
+        command(&["up", "--help"])?
+            .ok()
+            .stdout
+            .contains("--no-demo")
+    );
+    command(&["up"])?.refused("not inside a devart clone");
+    folder.write("pg_devart/Cargo.toml", "")?;
+    command(&["down"])?.refused("make devart");
+    std::fs::create_dir_all(folder.path("target/release"))?;
+    let built = folder.path("target/release/devart-dev");
+    std::os::unix::fs::symlink(program::path("devart-dev")?, built)?;
+    assert!(command(&["down"])?.ok().stdout.contains("not running"));
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! Daily commands with `DEVART_API_URL` and a token, and lists as JSON.
 
+mod administration;
+
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 
@@ -73,6 +75,10 @@ async fn tasks_agents_services_and_budgets_are_managed_by_name_and_short_id() ->
         admin.json("service show search")?["budget_usd"],
         Value::Null
     );
+    assert_eq!(
+        admin.json("service list")?[0].get("remaining_usd"),
+        Some(&Value::Null)
+    );
 
     for line in ["agent coder 5/day", "agent coder 7/week", "total 100"] {
         admin.ok(&format!("budget set {line}"))?;
@@ -135,7 +141,11 @@ async fn why_names_the_agents_at_their_task_limit_through_the_api_and_the_databa
     for said in both(&format!("why {task}"))? {
         assert!(said.contains(" has 2. ") && said.contains(advice), "{said}");
     }
-    assert_eq!(admin.json("why")?, json!([]));
+    for said in both("why --json")? {
+        let [agent]: [Value; 1] = serde_json::from_str(&said)?;
+        assert_eq!(agent["kind"], "agent_at_limit");
+        assert_eq!(agent["id"], json!(full.id));
+    }
     Ok(())
 }
 

@@ -21,6 +21,7 @@ const JOBS: &[(&str, &[&str])] = &[
         &[
             "login https://devart.example.org",
             "logout",
+            "whoami --json",
             "completion bash",
         ],
     ),

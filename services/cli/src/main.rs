@@ -14,7 +14,7 @@ use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
     outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, user, why, workflow,
+    token, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -58,6 +58,8 @@ enum Command {
     Login(login::Login),
     /// End the stored session
     Logout,
+    /// Show the installation and the account that commands use
+    Whoami(Format),
     /// Print a completion script for a shell
     Completion { shell: clap_complete::Shell },
     /// Create, list, inspect, cancel and retry tasks
@@ -180,6 +182,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Agent(Agent::Manage(command)) => agent::manage(command).await,
         Command::Login(it) => login::login(&it).await,
         Command::Logout => login::logout().await,
+        Command::Whoami(format) => whoami::run(format).await,
         Command::Completion { shell } => print_completion(shell),
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,

@@ -132,10 +132,15 @@ fn from_text(extension: &str, bytes: &[u8]) -> Result<(Option<String>, String)> 
 impl Document {
     /// The document in parts that the database accepts, cut between paragraphs where possible.
     pub fn into_parts(self) -> Vec<Document> {
+        self.into_parts_of(MAX_PART_BYTES)
+    }
+
+    /// The same with a smaller limit.
+    pub fn into_parts_of(self, max_bytes: usize) -> Vec<Document> {
         let mut parts = Vec::new();
         let mut rest = self.content.as_str();
         while !rest.is_empty() {
-            let most = &rest[..rest.floor_char_boundary(MAX_PART_BYTES)];
+            let most = &rest[..rest.floor_char_boundary(max_bytes)];
             let gaps = ["\n\n", "\n", " "]
                 .into_iter()
                 .filter_map(|gap| most.rfind(gap));

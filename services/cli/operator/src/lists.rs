@@ -4,9 +4,10 @@ use anyhow::Result;
 use devart_common::database;
 use serde_json::Value;
 use sqlx::Connection;
+use sqlx::types::Json;
 
 use crate::remote::Remote;
-use crate::table::{self, Column, Format};
+use crate::table::{Column, Format};
 use crate::target::Target;
 
 /// A list that is read through the API, or as JSON from the database.
@@ -27,19 +28,24 @@ impl List {
     /// Prints the list, unless the command should print it as text from the database: then it
     /// returns false. The filter's members are the API's query parameters.
     pub async fn print(&self, format: Format, filter: &Value) -> Result<bool> {
+        let is_printed = format.json || Remote::instead_of_database(true)?.is_some();
+        if is_printed {
+            format.list(self.items(filter).await?, self.columns, "Nothing to list.");
+        }
+        Ok(is_printed)
+    }
+
+    /// The items, from the API or the database.
+    pub async fn items(&self, filter: &Value) -> Result<Vec<Value>> {
         if let Some(remote) = Remote::instead_of_database(true)? {
-            let items = remote.list(self.path, filter).await?;
-            format.list(items, self.columns, "Nothing to list.");
-            return Ok(true);
+            return remote.list(self.path, filter).await;
         }
-        if format.json {
-            let mut connection = Target::find()?.connect().await?;
-            let query = sqlx::query_scalar(self.sql).bind(filter);
-            let items = query.fetch_one(&mut connection).await;
-            table::print_json(&items.map_err(database::explain)?);
-            connection.close().await?;
-        }
-        Ok(format.json)
+        let mut connection = Target::find()?.connect().await?;
+        let query = sqlx::query_scalar(self.sql).bind(filter);
+        let items = query.fetch_one(&mut connection).await;
+        let Json(items) = items.map_err(database::explain)?;
+        connection.close().await?;
+        Ok(items)
     }
 }
 
@@ -55,7 +61,7 @@ pub const STUCK: List = List {
     path: "/api/inbox",
     columns: &[("ID", "id"), ("TITLE", "title"), ("PROBLEM", "why")],
     sql: as_json!(
-        "select task_id as id, title, problem as why, since from devart.stuck
+        "select task_id as id, 'stuck' as kind, title, problem as why, since from devart.stuck
          order by since limit 100"
     ),
 };
@@ -111,7 +117,12 @@ pub const USERS: List = List {
 /// `devart service-account list`
 pub const SERVICE_ACCOUNTS: List = List {
     path: "/api/service-accounts",
-    columns: &[("NAME", "name"), ("ROLE", "role"), ("SCOPES", "scopes")],
+    columns: &[
+        ("NAME", "name"),
+        ("ROLE", "role"),
+        ("SCOPES", "scopes"),
+        ("KEYS", "keys"),
+    ],
     sql: as_json!(
         "select id, name, role, scopes, devart.service_account_keys(id) as keys, created_at
          from devart.service_accounts order by name"

@@ -84,6 +84,33 @@ pub async fn account(connection: &mut PgConnection, email: &str) -> Result<Uuid>
     account.with_context(|| format!("there is no account {email}"))
 }
 
+/// The roles' own accounts that have access, although nobody can sign in to them.
+pub async fn placeholders(connection: &mut PgConnection) -> Result<Vec<String>> {
+    sqlx::query_scalar(
+        "select u.email::text from auth.users u join devart.user_roles r on r.user_id = u.id
+         where u.email = any ($1) and coalesce(u.encrypted_password, '') = '' order by 1",
+    )
+    .bind([Role::Admin, Role::Supervisor, Role::Viewer].map(Role::account))
+    .fetch_all(connection)
+    .await
+    .context("listing the accounts")
+}
+
+/// The id and email address of the oldest admin. A placeholder is the last resort.
+pub async fn first_admin(connection: &mut PgConnection) -> Result<(Uuid, String)> {
+    let placeholders = placeholders(connection).await?;
+    sqlx::query_as(
+        "select u.id, u.email::text from auth.users u join devart.user_roles r on r.user_id = u.id
+         where r.role = 'admin' and u.email <> ''
+         order by u.email = any ($1), u.created_at, u.id limit 1",
+    )
+    .bind(placeholders)
+    .fetch_optional(connection)
+    .await
+    .context("looking for an admin")?
+    .context("there is no admin to act as. Run `devart user add EMAIL --role admin`")
+}
+
 #[derive(Serialize)]
 struct Claims<'a> {
     sub: Uuid,

@@ -86,6 +86,11 @@ impl Remote {
         warn!("API: {} ({})", self.api.url, self.origin);
     }
 
+    /// Where the credential came from.
+    pub fn origin(&self) -> &str {
+        &self.origin
+    }
+
     /// A client with a token that is valid now.
     pub async fn api(&self) -> Result<Api> {
         let token = match &self.credential {

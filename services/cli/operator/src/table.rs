@@ -94,9 +94,6 @@ fn cell(item: &Value, member: &str) -> String {
 
 /// A member for people. Its name tells whether it is money or a time.
 fn text(item: &Value, member: &str) -> String {
-    if member == "remaining_usd" && item["budget_usd"].is_null() {
-        return String::new();
-    }
     let value = &item[member];
     if let Some(usd) = decimal(value).filter(|_| member.ends_with("_usd")) {
         let period = item["period"].as_str();
@@ -113,6 +110,10 @@ fn text(item: &Value, member: &str) -> String {
         Value::String(text) => text.replace('\t', "    ").replace("\r\n", "\n"),
         Value::Array(items) if items.iter().all(Value::is_string) => {
             items.iter().map(plain).collect::<Vec<_>>().join(",")
+        }
+        Value::Array(keys) if member == "keys" => {
+            let ids: Vec<String> = keys.iter().map(|key| plain(&key["key_id"])).collect();
+            ids.join(",")
         }
         Value::Object(members) if members.is_empty() => String::new(),
         other => plain(other),

@@ -1,6 +1,7 @@
 //! `devart doctor` outside a clone.
 
 use anyhow::Result;
+use devart_operator::people;
 use devart_operator::target::Target;
 
 use crate::checks::{Check, Finding, bad, report};
@@ -21,7 +22,14 @@ pub async fn run() -> Result<()> {
             finding,
         });
     }
-    for part in health::all(&target).await? {
+    let parts = health::all(&target).await?;
+    if parts
+        .iter()
+        .any(|it| it.name == "migrations" && it.outcome.is_ok())
+    {
+        checks.extend(accounts(&target).await);
+    }
+    for part in parts {
         let fix = match part.name {
             "migrations" => "devart migrate    (on a new database: devart init)",
             _ => "start the service, or read its log for the cause",
@@ -36,4 +44,26 @@ pub async fn run() -> Result<()> {
         });
     }
     report(&checks)
+}
+
+/// Points out the accounts that `devart token` or an earlier release created.
+async fn accounts(target: &Target) -> Vec<Check> {
+    let hint = |what, mend| Check {
+        what: "accounts",
+        finding: Finding::Hint { what, mend },
+    };
+    let unowned = |email| {
+        hint(
+            format!("{email} was created by the CLI and belongs to no user"),
+            format!("devart user remove {email}    (its tokens stop working)"),
+        )
+    };
+    let found = async { people::placeholders(&mut target.connect().await?).await };
+    match found.await {
+        Ok(emails) => emails.into_iter().map(unowned).collect(),
+        Err(error) => vec![hint(
+            format!("not checked: {error:#}"),
+            "connect as the database's owner".to_owned(),
+        )],
+    }
 }

@@ -1,6 +1,8 @@
 //! `devart knowledge`: documents that people and agents search in.
 
+mod collection;
 mod import;
+mod through_api;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -11,7 +13,8 @@ use devart_common::{database, output};
 use sqlx::{Connection, PgConnection};
 
 use crate::lists;
-use crate::table::Format;
+use crate::remote::Remote;
+use crate::table::{self, Format};
 
 pub use import::{Imported, import};
 
@@ -56,6 +59,8 @@ pub struct Search {
     words: Vec<String>,
     #[arg(short = 'n', long, default_value_t = 5)]
     results: i32,
+    #[command(flatten)]
+    format: Format,
 }
 
 /// A document by its source, as `list` shows it.
@@ -64,7 +69,7 @@ pub struct Remove {
     source: String,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command on the database, or through the API.
 pub async fn run(command: Knowledge) -> Result<()> {
     if let Knowledge::List(format) = &command
         && lists::DOCUMENTS
@@ -74,6 +79,9 @@ pub async fn run(command: Knowledge) -> Result<()> {
         return Ok(());
     }
     let is_read_only = matches!(command, Knowledge::Search(_) | Knowledge::List(_));
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
@@ -93,13 +101,15 @@ fn refusal(error: sqlx::Error) -> anyhow::Error {
     }
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(serde::Serialize, serde::Deserialize, sqlx::FromRow)]
 struct Found {
+    document_id: uuid::Uuid,
+    content: String,
     title: String,
     headings: String,
     highlights: String,
     source: Option<String>,
-    is_from_outside: bool,
+    trust: String,
     score: f64,
     text_rank: Option<i32>,
     vector_rank: Option<i32>,
@@ -108,16 +118,23 @@ struct Found {
 
 async fn search(db: &mut PgConnection, it: &Search) -> Result<()> {
     let query = it.words.join(" ");
-    let found = find(db, &query, it.results).await?;
+    print_found(&find(db, &query, it.results).await?, it.format)
+}
+
+fn print_found(found: &[Found], format: Format) -> Result<()> {
+    if format.json {
+        table::print_json(&serde_json::to_value(found)?);
+        return Ok(());
+    }
     if found.is_empty() {
         say!("no results");
     }
-    for passage in &found {
+    for passage in found {
         let place = [&passage.title, &passage.headings];
         let place = place.into_iter().filter(|it| !it.is_empty());
         let place: Vec<&str> = place.map(String::as_str).collect();
         let source = passage.source.as_deref().unwrap_or_default();
-        let mark = mark(passage.is_from_outside);
+        let mark = mark(passage.trust == "external");
         let line = format!("{}  {source}{mark}", place.join(" > "));
         say!("{}", output::one_line(&line));
         say!("  {}", passage.highlights.replace('\n', "\n  "));
@@ -152,7 +169,7 @@ async fn find(db: &mut PgConnection, query: &str, results: i32) -> Result<Vec<Fo
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     sqlx::query_as(
-        "select title, headings, highlights, source, trust = 'external' as is_from_outside, score,
+        "select document_id, content, title, headings, highlights, source, trust::text, score,
             text_rank, vector_rank, embedding_model
          from devart.search_knowledge($1, $2)",
     )

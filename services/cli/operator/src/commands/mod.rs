@@ -23,6 +23,7 @@ pub mod task;
 pub mod telegram;
 pub mod token;
 pub mod user;
+pub mod whoami;
 pub mod why;
 pub mod workflow;
 

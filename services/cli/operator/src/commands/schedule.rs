@@ -1,8 +1,11 @@
 //! `devart schedule`: what starts workflows by the clock.
 
+mod through_api;
+
 use anyhow::{Context, Error, Result, anyhow};
 use clap::{Args, Subcommand, ValueEnum};
 use devart_common::{database, output};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
@@ -11,7 +14,8 @@ use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
 use crate::lists;
-use crate::table::Format;
+use crate::remote::Remote;
+use crate::table::{self, Format};
 use crate::{names, variables};
 
 /// What can be done with schedules.
@@ -24,7 +28,7 @@ pub enum Schedule {
     /// Show the next starts
     Next(Next),
     /// Show recent starts, and why any were skipped
-    Starts(Named),
+    Starts(Starts),
     /// Pause a schedule
     Pause(Named),
     /// Resume a schedule from its next start
@@ -39,6 +43,16 @@ pub enum Overlap {
     Skip,
     Allow,
     CancelPrevious,
+}
+
+impl Overlap {
+    fn as_str(self) -> &'static str {
+        match self {
+            Self::Skip => "skip",
+            Self::Allow => "allow",
+            Self::CancelPrevious => "cancel_previous",
+        }
+    }
 }
 
 /// A new schedule.
@@ -75,9 +89,27 @@ pub struct Next {
     name: String,
     #[arg(short, default_value_t = 5, value_parser = clap::value_parser!(i32).range(1..=100))]
     n: i32,
+    #[command(flatten)]
+    format: Format,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// A schedule's history.
+#[derive(Debug, Args)]
+pub struct Starts {
+    name: String,
+    #[command(flatten)]
+    format: Format,
+}
+
+#[derive(Serialize, Deserialize, sqlx::FromRow)]
+struct Start {
+    #[serde(with = "time::serde::rfc3339")]
+    planned_at: OffsetDateTime,
+    run_id: Option<Uuid>,
+    reason: Option<String>,
+}
+
+/// Runs the command on the database, or through the API.
 pub async fn run(command: Schedule) -> Result<()> {
     if let Schedule::List(format) = &command
         && lists::SCHEDULES.print(*format, &json!({})).await?
@@ -88,13 +120,16 @@ pub async fn run(command: Schedule) -> Result<()> {
         command,
         Schedule::List(_) | Schedule::Next(_) | Schedule::Starts(_)
     );
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
         Schedule::Add(it) => add(db, &it).await?,
         Schedule::List(_) => list(db).await?,
         Schedule::Next(it) => next(db, &it).await?,
-        Schedule::Starts(it) => starts(db, &it.name).await?,
+        Schedule::Starts(it) => starts(db, &it).await?,
         Schedule::Pause(it) => activate(db, &it.name, false).await?,
         Schedule::Resume(it) => activate(db, &it.name, true).await?,
         Schedule::Remove(it) => remove(db, &it.name).await?,
@@ -110,11 +145,6 @@ fn refusal(error: sqlx::Error) -> Error {
 }
 
 async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
-    let overlap = match it.overlap {
-        Overlap::Skip => "skip",
-        Overlap::Allow => "allow",
-        Overlap::CancelPrevious => "cancel_previous",
-    };
     let definition: Option<serde_json::Value> = sqlx::query_scalar(
         "select definition from devart.workflows where name = $1
          order by is_active desc, version desc limit 1",
@@ -130,7 +160,7 @@ async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
             .bind(&it.cron)
             .bind(&it.time_zone)
             .bind(Json(variables::parse(&it.variables, schema)?))
-            .bind(overlap)
+            .bind(it.overlap.as_str())
             .fetch_one(db)
             .await
             .map_err(refusal)?;
@@ -191,22 +221,41 @@ async fn next(db: &mut PgConnection, it: &Next) -> Result<()> {
         .bind(it.n)
         .fetch_all(db)
         .await?;
-    starts
-        .into_iter()
-        .for_each(|at| say!("{}", shown(Some(at))));
+    let starts: Vec<String> = starts.into_iter().map(Some).map(shown).collect();
+    print_next(&starts, it.format);
     Ok(())
 }
 
-async fn starts(db: &mut PgConnection, name: &str) -> Result<()> {
-    let id = find(db, name).await?;
-    let starts: Vec<(OffsetDateTime, Option<Uuid>, Option<String>)> = sqlx::query_as(
+fn print_next(starts: &[String], format: Format) {
+    match format.json {
+        true => table::print_json(&json!(starts)),
+        false => starts.iter().for_each(|at| say!("{at}")),
+    }
+}
+
+async fn starts(db: &mut PgConnection, it: &Starts) -> Result<()> {
+    let id = find(db, &it.name).await?;
+    let starts = sqlx::query_as(
         "select planned_at, run_id, reason from devart.schedule_starts
          where schedule_id = $1 order by planned_at desc limit 50",
     )
     .bind(id)
     .fetch_all(db)
     .await?;
-    for (planned_at, run_id, reason) in starts {
+    print_starts(starts, it.format)
+}
+
+fn print_starts(starts: Vec<Start>, format: Format) -> Result<()> {
+    if format.json {
+        table::print_json(&serde_json::to_value(starts)?);
+        return Ok(());
+    }
+    for Start {
+        planned_at,
+        run_id,
+        reason,
+    } in starts
+    {
         let outcome = run_id
             .map(|id| format!("run {id}"))
             .or(reason)

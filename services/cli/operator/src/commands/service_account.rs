@@ -1,5 +1,7 @@
 //! `devart service-account`: accounts of scripts, and their keys.
 
+mod through_api;
+
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand, ValueEnum};
 use devart_common::database;
@@ -11,6 +13,7 @@ use uuid::Uuid;
 use crate::lists;
 use crate::names;
 use crate::people::Role;
+use crate::remote::Remote;
 use crate::table::Format;
 
 /// What can be done with service accounts.
@@ -89,7 +92,7 @@ impl Scope {
     }
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command on the database, or through the API.
 pub async fn run(command: ServiceAccount) -> Result<()> {
     if let ServiceAccount::List(format) = &command
         && lists::SERVICE_ACCOUNTS
@@ -99,6 +102,9 @@ pub async fn run(command: ServiceAccount) -> Result<()> {
         return Ok(());
     }
     let is_read_only = matches!(command, ServiceAccount::List(_));
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     match command {
         ServiceAccount::Add(it) => add(&mut connection, &it).await?,
@@ -221,7 +227,7 @@ async fn id_of(connection: &mut PgConnection, name: &str) -> Result<Uuid> {
 
 fn print_key(answer: &Value) -> Result<()> {
     let key = answer.get("api_key").and_then(Value::as_str);
-    say!("{}", key.context("the database gave no key")?);
+    say!("{}", key.context("the response has no key")?);
     Ok(())
 }
 

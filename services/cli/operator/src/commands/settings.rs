@@ -1,5 +1,7 @@
 //! `devart settings`: what operators may change while devart runs.
 
+mod through_api;
+
 use anyhow::{Context, Error, Result, anyhow};
 use clap::{Args, Subcommand};
 use devart_common::database;
@@ -8,6 +10,7 @@ use sqlx::types::Json;
 use sqlx::{Connection, PgConnection};
 
 use crate::lists;
+use crate::remote::Remote;
 use crate::table::Format;
 
 /// What can be done with settings.
@@ -36,7 +39,7 @@ pub struct Set {
     value: String,
 }
 
-#[derive(sqlx::FromRow)]
+#[derive(serde::Deserialize, sqlx::FromRow)]
 struct Setting {
     key: String,
     value: Json<Value>,
@@ -46,7 +49,7 @@ struct Setting {
     schema: Json<Value>,
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's. Without a
+/// Runs the command on the database, or through the API. Without a
 /// command: shows all.
 pub async fn run(command: Option<Settings>, format: Format) -> Result<()> {
     if command.is_none()
@@ -57,6 +60,9 @@ pub async fn run(command: Option<Settings>, format: Format) -> Result<()> {
         return Ok(());
     }
     let is_read_only = matches!(command, None | Some(Settings::Get(_)));
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     let db = &mut connection;
     match command {
@@ -88,10 +94,9 @@ async fn find(db: &mut PgConnection, key: &str) -> Result<Setting> {
 }
 
 async fn set(db: &mut PgConnection, it: &Set) -> Result<()> {
-    let value = serde_json::from_str(&it.value).unwrap_or_else(|_| Value::from(it.value.as_str()));
     sqlx::query("select devart.set_setting($1, $2)")
         .bind(&it.key)
-        .bind(Json(value))
+        .bind(Json(it.json()))
         .execute(&mut *db)
         .await
         .map_err(refusal)?;
@@ -113,6 +118,12 @@ fn refusal(error: sqlx::Error) -> Error {
     match error.as_database_error() {
         Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
         _ => database::explain(error),
+    }
+}
+
+impl Set {
+    fn json(&self) -> Value {
+        serde_json::from_str(&self.value).unwrap_or_else(|_| Value::from(self.value.as_str()))
     }
 }
 

@@ -41,7 +41,11 @@ pub async fn make_deployed(role: Role, hours: u32) -> Result<String> {
             values.remove(SECRET).with_context(advice)?
         }
     };
-    sign(target.connect().await?, &secret, role, hours).await
+    let (mut connection, email) = (target.connect().await?, role.account());
+    if !people::exists(&mut connection, &email).await? {
+        warn!("Creating the account {email}. To revoke its tokens: devart user remove {email}");
+    }
+    sign(connection, &secret, role, hours).await
 }
 
 async fn sign(

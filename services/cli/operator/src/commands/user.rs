@@ -1,5 +1,7 @@
-//! `devart user`: accounts of people. It asks the database only, so it works also when no API runs
-//! and nobody can log in.
+//! `devart user`: user accounts. With the database it works even when no API runs and nobody can
+//! log in.
+
+mod through_api;
 
 use std::io::{BufRead, IsTerminal, Write};
 
@@ -16,6 +18,7 @@ use time::OffsetDateTime;
 
 use crate::lists;
 use crate::people::{self, Role};
+use crate::remote::Remote;
 use crate::table::Format;
 use crate::target::Target;
 use crate::{given_keys, names};
@@ -33,7 +36,7 @@ pub enum User {
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Print an invitation link; with SMTP_URL it is also sent by email
+    /// Invite a user by email; with the database, also print the link
     Invite {
         #[arg(value_parser = names::new_email)]
         email: String,
@@ -87,7 +90,7 @@ impl Permission {
     }
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
+/// Runs the command on the database, or through the API.
 pub async fn run(command: User) -> Result<()> {
     if let User::List(format) = &command
         && lists::USERS.print(*format, &serde_json::json!({})).await?
@@ -95,6 +98,9 @@ pub async fn run(command: User) -> Result<()> {
         return Ok(());
     }
     let is_read_only = matches!(command, User::List(_));
+    if let Some(remote) = Remote::instead_of_database(is_read_only)? {
+        return through_api::run(&remote, command).await;
+    }
     let mut connection = super::connect_for(is_read_only).await?;
     match command {
         User::Add {
@@ -140,6 +146,9 @@ async fn add(
 async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Result<()> {
     let signs_in_elsewhere = setting("SUPABASE_URL").is_some();
     let token = (!signs_in_elsewhere).then(Secret::random);
+    // A setting that is wrong must not leave an invitation behind.
+    let link = token.as_ref().map(invitation_link).transpose()?;
+    let mailer = if signs_in_elsewhere { None } else { mailer()? };
     sqlx::query("select devart_private.invite_user($1, $2::devart.app_role, $3)")
         .bind(email)
         .bind(role.name())
@@ -149,25 +158,32 @@ async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Resul
         .map_err(database::explain)
         .with_context(|| format!("inviting {email}"))?;
     say!("{email} is invited as {}", role.name());
-    let Some(token) = token else {
+    let Some(link) = link else {
         say!("and gets that role once Supabase Auth has confirmed the address: invite them there");
         return Ok(());
     };
-    let address = setting("API_PUBLIC_URL").or_else(|| setting("API_URL"));
-    let address = address
-        .context("API_PUBLIC_URL is not set: set it to the URL at which browsers reach the API")?;
-    let address = address.trim_end_matches('/');
-    let link = format!("{address}/auth/v1/verify?token={}", token.text());
     say!("link, single-use and valid for seven days: {link}");
-    mail(email, &link).await
+    mail(mailer, email, &link).await
 }
 
-async fn mail(email: &str, link: &str) -> Result<()> {
+fn invitation_link(token: &Secret) -> Result<String> {
+    let advice = "set it to the URL at which browsers reach the API";
+    let address = setting("API_PUBLIC_URL").or_else(|| setting("API_URL"));
+    let address = address.with_context(|| format!("API_PUBLIC_URL is not set: {advice}"))?;
+    let address = crate::remote::address(&address).context("API_PUBLIC_URL")?;
+    Ok(format!("{address}/auth/v1/verify?token={}", token.text()))
+}
+
+fn mailer() -> Result<Option<Mailer>> {
     let args = MailArgs {
         smtp_url: setting("SMTP_URL").unwrap_or_default().into(),
         mail_from: setting("MAIL_FROM").unwrap_or_else(|| "devart <devart@localhost>".to_owned()),
     };
-    let Some(mailer) = Mailer::new(&args)? else {
+    Mailer::new(&args)
+}
+
+async fn mail(mailer: Option<Mailer>, email: &str, link: &str) -> Result<()> {
+    let Some(mailer) = mailer else {
         say!("No email was sent because SMTP_URL is not set. Send the link yourself.");
         return Ok(());
     };
@@ -202,12 +218,16 @@ async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) 
         .await
         .map_err(database::explain)
         .with_context(|| format!("changing the role of {email}"))?;
-    match role.role() {
+    print_role(email, role.role());
+    given_keys::name(&given_keys::of(connection, email).await?);
+    Ok(())
+}
+
+fn print_role(email: &str, role: Option<&str>) {
+    match role {
         Some(role) => say!("{email} is now {role}"),
         None => say!("{email} no longer has access"),
     }
-    given_keys::name(&given_keys::of(connection, email).await?);
-    Ok(())
 }
 
 async fn reset(connection: &mut PgConnection, email: &str, password_stdin: bool) -> Result<()> {

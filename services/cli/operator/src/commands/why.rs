@@ -60,33 +60,39 @@ struct Mover {
 /// # Errors
 /// When there is no such task, or the database does not answer.
 pub async fn run(it: &Why) -> Result<()> {
-    if let Some(task) = &it.task {
-        if let Some(remote) = Remote::instead_of_database(true)? {
-            return through_api::tell(&remote, task, it.format).await;
-        }
-    } else if lists::STUCK
-        .print(it.format, &json!({"kind": "stuck", "limit": 100}))
-        .await?
-    {
-        if !it.format.json
-            && let Some(remote) = Remote::instead_of_database(true)?
-        {
-            task_limit::list_through_api(&remote).await?;
-        }
-        return Ok(());
+    let Some(task) = &it.task else {
+        return overview(it.format).await;
+    };
+    if let Some(remote) = Remote::instead_of_database(true)? {
+        return through_api::tell(&remote, task, it.format).await;
     }
     let mut connection = super::connect().await?;
-    match &it.task {
-        Some(task) => {
-            let task_id = task.resolve(&mut connection, &["task"]).await?;
-            tell(&mut connection, task_id, it.format).await?;
-        }
-        None => {
-            list_stuck(&mut connection).await?;
-            task_limit::list(&mut connection).await?;
-        }
-    }
+    let task_id = task.resolve(&mut connection, &["task"]).await?;
+    tell(&mut connection, task_id, it.format).await?;
     connection.close().await.context("closing the connection")
+}
+
+/// Lists the stuck tasks, then the agents at their task limit.
+async fn overview(format: Format) -> Result<()> {
+    let filter = json!({"kind": "stuck", "limit": 100});
+    if format.json {
+        let mut items = lists::STUCK.items(&filter).await?;
+        items.extend(
+            task_limit::find()
+                .await?
+                .iter()
+                .map(task_limit::AtLimit::json),
+        );
+        table::print_json(&Value::Array(items));
+        return Ok(());
+    }
+    if !lists::STUCK.print(format, &filter).await? {
+        let mut connection = super::connect().await?;
+        list_stuck(&mut connection).await?;
+        connection.close().await?;
+    }
+    task_limit::print(task_limit::find().await?);
+    Ok(())
 }
 
 async fn tell(connection: &mut PgConnection, task_id: Uuid, format: Format) -> Result<()> {

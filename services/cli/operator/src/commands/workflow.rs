@@ -1,7 +1,7 @@
 //! `devart workflow`: workflows as files, and their runs.
 
 pub mod follow;
-mod through_api;
+pub(super) mod through_api;
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -16,6 +16,7 @@ use crate::target::Target;
 const API_URL: &str = "DEVART_API_URL";
 /// A command that the runner started has the first, and must not act as the user who is logged in.
 const CREDENTIALS: [&str; 3] = ["DEVART_TASK_TOKEN", "DEVART_TOKEN", "DEVART_SERVICE_KEY"];
+const USER: &str = "DEVART_USER";
 const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";
 
 impl Remote {
@@ -49,8 +50,8 @@ impl Remote {
         Ok(remote)
     }
 
-    /// The API with the user's credential. A user who has the database instead gets a token for the
-    /// role's own account.
+    /// The API with the user's credential. A user who has the database instead gets a token for
+    /// `DEVART_USER`; by default for the role's own account in a clone, and else for the first admin.
     pub async fn find(role: Role) -> Result<Self> {
         let target = match Target::find() {
             Ok(target) => target,
@@ -76,9 +77,23 @@ impl Remote {
                 )?
             }
         };
-        let email = role.account();
         let mut connection = target.connect().await?;
-        let user = people::put(&mut connection, &email, None, role).await?;
+        let (user, email) = match variable(USER) {
+            Some(email) => (
+                people::account(&mut connection, &email)
+                    .await
+                    .context(USER)?,
+                email,
+            ),
+            None if target.is_of_clone() => {
+                let email = role.account();
+                (
+                    people::put(&mut connection, &email, None, role).await?,
+                    email,
+                )
+            }
+            None => people::first_admin(&mut connection).await?,
+        };
         connection.close().await?;
         let origin = format!("as {email}");
         let credential = Credential::Minted {

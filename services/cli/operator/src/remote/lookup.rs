@@ -45,6 +45,13 @@ impl Remote {
         }
     }
 
+    /// The API path of the item of a list that has this name.
+    pub async fn path_of(&self, list: &str, name: &str) -> Result<Option<String>> {
+        let items = self.all(list).await?;
+        let id = items.iter().find(|it| it["name"] == name).map(id_of);
+        Ok(id.transpose()?.map(|id| format!("{list}/{id}")))
+    }
+
     /// The id of the user with this email address.
     pub async fn user(&self, email: &str) -> Result<Uuid> {
         let users = self.all("/api/users").await?;

@@ -99,7 +99,7 @@ async fn newest(remote: &Remote, definition: &Value) -> Result<Option<(i32, Valu
 }
 
 /// The given version, or else the newest active one.
-async fn find(remote: &Remote, name: &str, version: Option<i32>) -> Result<Value> {
+pub async fn find(remote: &Remote, name: &str, version: Option<i32>) -> Result<Value> {
     let versions = remote
         .list("/api/workflows", &json!({"name": name}))
         .await?;

@@ -1,0 +1,81 @@
+//! `devart user` through the API, which never gives an admin another user's password or link: the
+//! admin could sign in as that user and approve their own requests.
+
+use anyhow::{Result, bail};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{User, print_role};
+use crate::given_keys::{self, GivenKey};
+use crate::people::Role;
+use crate::remote::Remote;
+
+pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
+    match command {
+        User::Add {
+            password_stdin: true,
+            ..
+        }
+        | User::Reset {
+            password_stdin: true,
+            ..
+        } => bail!(
+            "setting another user's password needs the database. Set DATABASE_URL, or omit \
+             --password-stdin to email a link"
+        ),
+        User::Add { email, role, .. } => {
+            let users = remote.all("/api/users").await?;
+            match users.iter().any(|it| it["email"] == email.to_lowercase()) {
+                true => set_role(remote, &email, Some(role.name())).await,
+                false => invite(remote, &email, role).await,
+            }
+        }
+        User::Invite { email, role } => invite(remote, &email, role).await,
+        User::Role { email, role } => set_role(remote, &email, role.role()).await,
+        User::Reset { email, .. } => reset(remote, &email).await,
+        User::Remove { email } => {
+            let id = remote.user(&email).await?;
+            let response = remote.delete(&format!("/api/users/{id}")).await?;
+            say!("Removed {email}.");
+            print_keys(&response)
+        }
+        User::List(_) => unreachable!("the caller prints lists"),
+    }
+}
+
+async fn invite(remote: &Remote, email: &str, role: Role) -> Result<()> {
+    let body = json!({"email": email, "role": role.name()});
+    let invited = remote.post("/api/users", &body).await?;
+    say!("{email} is invited as {}", role.name());
+    match invited["is_mailed"] == true {
+        true => say!("The link is sent by email, and is valid for seven days."),
+        false => say!(
+            "No email was sent. Set SMTP_URL for the API, or run `devart user invite` on the \
+             server to print a link. With Supabase Auth, invite the user there."
+        ),
+    }
+    Ok(())
+}
+
+async fn set_role(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> {
+    let path = format!("/api/users/{}/role", remote.user(email).await?);
+    let response = remote.put(&path, &json!({"role": role})).await?;
+    print_role(email, role);
+    print_keys(&response)
+}
+
+async fn reset(remote: &Remote, email: &str) -> Result<()> {
+    // The recovery route does not reveal whether an account exists.
+    remote.user(email).await?;
+    remote
+        .post("/auth/v1/recover", &json!({"email": email}))
+        .await?;
+    say!("Requested a password reset link for {email}. The API emails it if SMTP_URL is set.");
+    say!("The password and sessions still work. To block access: devart user role {email} none");
+    Ok(())
+}
+
+fn print_keys(response: &Value) -> Result<()> {
+    given_keys::name(&Vec::<GivenKey>::deserialize(&response["keys"])?);
+    Ok(())
+}
