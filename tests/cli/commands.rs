@@ -36,7 +36,7 @@ fn a_reader_that_goes_away_is_no_trouble() -> Result<()> {
         drop(output);
         let output = child.wait_with_output()?;
         assert!(!said(&output).contains("panicked"), "{}", said(&output));
-        let is_trouble = said(&output).contains("printed");
+        let is_trouble = said(&output).contains("could not write the output");
         assert!(!is_trouble && output.status.code().is_some(), "{output:?}");
     }
     Ok(())

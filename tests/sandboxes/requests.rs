@@ -166,7 +166,7 @@ async fn by_hand_a_refusal_is_told_in_its_own_words() -> Result<()> {
         .output()
         .await?;
     let said = String::from_utf8_lossy(&output.stderr);
-    let words = "asking for a sandbox: image cannot be run: no sandbox runner is online";
+    let words = "requesting a sandbox: image cannot be run: no sandbox runner is online";
     assert!(!output.status.success() && said.contains(words), "{said}");
     Ok(())
 }

@@ -33,7 +33,7 @@ impl ExampleAgent {
         environment: &[(&str, &str)],
     ) -> Result<Self> {
         // A log of this agent alone.
-        let log = File::create(layout.log_file(LOG)).context("making the agent's log")?;
+        let log = File::create(layout.log_file(LOG)).context("creating the agent's log")?;
         let errors = log.try_clone().context("sharing the agent's log")?;
         let installation = Installation::open(layout)?;
         let child = Command::new(layout.venv().join("bin/python"))
@@ -54,7 +54,7 @@ impl ExampleAgent {
             .stderr(errors)
             .kill_on_drop(true)
             .spawn()
-            .context("could not start the example agent; is the Python environment there? `devart setup` makes it")?;
+            .context("could not start the example agent; run `devart setup` to create its Python environment")?;
         Ok(Self {
             layout: layout.clone(),
             child,
@@ -63,9 +63,13 @@ impl ExampleAgent {
 
     /// Fails when it has ended, which it does not do by itself.
     pub fn must_live(&mut self) -> Result<()> {
-        match self.child.try_wait().context("looking after the agent")? {
+        match self
+            .child
+            .try_wait()
+            .context("checking the agent's process")?
+        {
             None => Ok(()),
-            Some(status) => bail!("the example agent ended with {status}\n{}", self.said()),
+            Some(status) => bail!("the example agent exited with {status}\n{}", self.said()),
         }
     }
 

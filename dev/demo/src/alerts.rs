@@ -80,7 +80,7 @@ impl Alerts {
         )
         .fetch_one(&mut self.database)
         .await
-        .context("looking at the outbox")
+        .context("reading the outbox")
     }
 }
 
@@ -89,7 +89,7 @@ impl StandIn {
         let client = http_client::local()
             .timeout(Duration::from_secs(5))
             .build()
-            .context("making an HTTP client")?;
+            .context("creating an HTTP client")?;
         let mut stand_in = Self {
             client,
             url,
@@ -102,7 +102,7 @@ impl StandIn {
     async fn new_messages(&mut self) -> Result<Vec<Message>> {
         let url = format!("{}/messages?after={}", self.url, self.seen);
         let answer = self.client.get(url).send().await;
-        let answer = answer.context("the mock of Telegram does not answer")?;
+        let answer = answer.context("the mock of Telegram does not respond")?;
         let messages: Vec<Message> = answer.json().await.context("reading the messages")?;
         if let Some(last) = messages.last() {
             self.seen = last.number;

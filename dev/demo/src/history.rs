@@ -43,7 +43,7 @@ pub async fn make(connection: &mut PgConnection) -> Result<Option<History>> {
     sqlx::raw_sql(HISTORY)
         .execute(&mut *transaction)
         .await
-        .context("making a history of two weeks")?;
+        .context("creating a history of two weeks")?;
     let history = sqlx::query_as(
         "select count(*) as tasks, count(*) filter (where is_flagged) as flagged,
                 (select round(sum(spent_usd), 2) from devart.service_registry) as spent_usd
@@ -51,8 +51,11 @@ pub async fn make(connection: &mut PgConnection) -> Result<Option<History>> {
     )
     .fetch_one(&mut *transaction)
     .await
-    .context("looking at the history")?;
-    transaction.commit().await.context("keeping the history")?;
+    .context("reading the history")?;
+    transaction
+        .commit()
+        .await
+        .context("committing the history")?;
     Ok(Some(history))
 }
 

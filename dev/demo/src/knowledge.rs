@@ -33,7 +33,7 @@ pub async fn ask(api: &Api) -> Result<()> {
     let answer = api.post("/api/knowledge/search", &body).await?;
     let found = answer["items"]
         .as_array()
-        .context("the answer has no items")?;
+        .context("the response has no items")?;
     for passage in found {
         let text = |name: &str| passage[name].as_str().unwrap_or_default();
         let place = format!("{} > {}", text("title"), text("headings"));

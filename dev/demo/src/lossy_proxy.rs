@@ -42,7 +42,7 @@ impl LossyProxy {
         let address = listener.local_addr().context("looking up the port")?;
         let client = http_client::local().build();
         let way = Arc::new(Way {
-            client: client.context("making an HTTP client")?,
+            client: client.context("creating an HTTP client")?,
             api: api.to_owned(),
             end,
             is_kept: AtomicBool::new(false),
@@ -90,7 +90,7 @@ impl Way {
             .request(head.method, format!("{}{}", self.api, head.uri))
             .headers(head.headers)
             .body(body);
-        let mut answer = request.send().await.context("passing a call on")?;
+        let mut answer = request.send().await.context("forwarding a request")?;
         if answer.status().is_success() && head.uri.path().ends_with(self.end) {
             self.is_kept.store(true, Ordering::Relaxed);
             std::future::pending::<()>().await;

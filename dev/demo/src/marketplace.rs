@@ -55,7 +55,7 @@ fn workflow(layout: &Layout, example: &str) -> Result<Value> {
 fn reviewer(layout: &Layout) -> Result<Value> {
     let program = layout.repo.join("agents/examples/code_review/agent.py");
     let url = Url::from_file_path(&program);
-    let url = url.map_err(|()| anyhow!("{} is no absolute path", program.display()))?;
+    let url = url.map_err(|()| anyhow!("{} is not an absolute path", program.display()))?;
     Ok(json!({
         "capabilities": ["code-review"],
         "estimated_cost_usd": 0.002,
@@ -78,7 +78,7 @@ async fn publish(api: &Api, item: &Value, steps: &Steps) -> Result<()> {
     let (status, answer) = api.ask("/api/marketplace", item).await?;
     ensure!(
         matches!(status, 201 | 409),
-        "publishing was answered {status}: {answer}"
+        "publishing returned {status}: {answer}"
     );
     let done = match status {
         201 => "is published",

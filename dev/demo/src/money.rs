@@ -128,7 +128,7 @@ async fn refused(cast: &Cast<'_>, task: &Value, estimate: f64) -> Result<()> {
     let (status, answer) = dispatch(cast, task, estimate).await?;
     ensure!(
         status == 402,
-        "nobody could pay, but the answer was {status}: {answer}"
+        "expected a budget refusal, but got {status}: {answer}"
     );
     cast.steps.say(&format!(
         "{estimate:.2} USD are refused (402): {}; remaining {} USD, needed {} USD",
@@ -169,7 +169,7 @@ async fn ask_for_more(cast: &Cast<'_>) -> Result<String> {
     let task_id = create_task(cast, "Translate the archive", costs).await?;
     ensure!(
         claim(cast).await?.is_none(),
-        "a task without money was handed out"
+        "a task was claimed although it is over budget"
     );
     let task = cast.admin.get(&format!("/api/tasks/{task_id}")).await?;
     ensure!(
@@ -195,7 +195,7 @@ async fn approval_for(cast: &Cast<'_>, task_id: &str) -> Result<Value> {
         .as_array()
         .context("the approvals have no items")?;
     let ours = items.iter().find(|it| it["subject_id"] == task_id);
-    ours.cloned().context("nobody was asked about the task")
+    ours.cloned().context("the task has no approval request")
 }
 
 /// The supervisor raises the budget, which ends the suspension and lets the task go. Gives the
@@ -258,7 +258,7 @@ async fn claim(cast: &Cast<'_>) -> Result<Option<Value>> {
             Ok(Some(task))
         }
         204 => Ok(None),
-        _ => bail!("the claim was answered {status}: {answer}"),
+        _ => bail!("the claim returned {status}: {answer}"),
     }
 }
 

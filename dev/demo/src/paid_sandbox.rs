@@ -97,12 +97,12 @@ async fn request(
     .bind(&agent.id)
     .fetch_one(&mut *asking)
     .await
-    .context("asking for a sandbox")?;
+    .context("requesting a sandbox")?;
     sqlx::query("update devart.system_settings set value = $1 where key = 'sandbox_service'")
         .bind(before)
         .execute(&mut *asking)
         .await
-        .context("putting the setting back")?;
+        .context("restoring the setting")?;
     asking.commit().await?;
     Ok(id)
 }

@@ -76,7 +76,7 @@ impl PullRequest {
         let ports = Ports::recorded(&layout.ports_file()).context("no ports are recorded")?;
         let client = http_client::local().timeout(Duration::from_secs(5)).build();
         let opened = Self {
-            client: client.context("making an HTTP client")?,
+            client: client.context("creating an HTTP client")?,
             stand_in: health::local_url(ports.of(stand_in.part)?),
             name: delivery.subject.clone(),
         };
@@ -87,7 +87,7 @@ impl PullRequest {
             .body(delivery.body.clone())
             .send();
         let known = known.await.and_then(Response::error_for_status);
-        known.context("the mock of GitHub does not take the pull request")?;
+        known.context("the mock of GitHub refused the pull request")?;
         Ok(Some(opened))
     }
 
@@ -102,7 +102,7 @@ impl PullRequest {
             }
             ensure!(
                 started.elapsed() < PATIENCE,
-                "GitHub has not heard about the review within {PATIENCE:?}; see: devart outbox list, \
+                "GitHub did not receive the review within {PATIENCE:?}; see: devart outbox list, \
                  devart logs github. It shows {seen:?}"
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -112,7 +112,7 @@ impl PullRequest {
     async fn look(&self) -> Result<Seen> {
         let answer = self.client.get(self.at("_seen")).send();
         let answer = answer.await;
-        let answer = answer.context("the mock of GitHub does not answer")?;
+        let answer = answer.context("the mock of GitHub does not respond")?;
         let mut all: Value = answer.json().await.context("reading pull requests")?;
         match all[&self.name].take() {
             Value::Null => Ok(Seen::default()),

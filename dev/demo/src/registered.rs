@@ -32,7 +32,7 @@ pub async fn register(
         Some(agent) => {
             let id = text(agent, "id")?;
             let key = with_another_key(api, &id).await;
-            (id, key.with_context(|| format!("taking up {name}"))?)
+            (id, key.with_context(|| format!("reactivating {name}"))?)
         }
         None => {
             let body = json!({"name": name, "capabilities": [capability]});

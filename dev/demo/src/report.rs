@@ -73,7 +73,7 @@ fn millionths(amount: &Value) -> Result<i64> {
         .map_or_else(|| amount.to_string(), str::to_owned);
     let value: f64 = text
         .parse()
-        .with_context(|| format!("{text} is no amount"))?;
+        .with_context(|| format!("{text} is not an amount"))?;
     // Amounts have six decimals and are far below 2^53 millionths, so rounding is exact.
     #[allow(clippy::cast_possible_truncation)]
     Ok((value * 1e6).round() as i64)

@@ -42,6 +42,6 @@ pub async fn run(layout: &Layout, api: &Api) -> Result<()> {
     steps.say(&format!("the summary says:\n{}", quoted(&report)));
     say!("");
     let mut database = Installation::open(layout)?.connect().await?;
-    let id = run.id.parse().context("the run's id is none")?;
+    let id = run.id.parse().context("the run's id is invalid")?;
     follow::show(&mut database, id, false).await
 }

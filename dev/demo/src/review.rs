@@ -68,7 +68,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     to_a_yes(&cast, &mut run).await?;
     say!("");
     let mut database = installation.connect().await?;
-    let id = run.id.parse().context("the run's id is none")?;
+    let id = run.id.parse().context("the run's id is invalid")?;
     follow::show(&mut database, id, false).await
 }
 
@@ -223,7 +223,7 @@ async fn finish(cast: &Cast<'_>, run: &mut Run<'_>, process: &mut ExampleAgent) 
 async fn show(pull_request: &PullRequest, approved: &str, steps: &Steps) -> Result<()> {
     let seen = pull_request.reviewed().await?;
     let [review] = &seen.reviews[..] else {
-        bail!("the pull request has other reviews than one: {seen:?}");
+        bail!("expected exactly one review on the pull request: {seen:?}");
     };
     // Behind it is what the bridge knows it by.
     let body = review.body.split("<!--").next().unwrap_or_default().trim();

@@ -65,7 +65,7 @@ impl<'a> Run<'a> {
 
     async fn look(&mut self) -> Result<Value> {
         let path = format!("/api/workflow-runs/{}", self.id);
-        let run = self.api.get(&path).await.context("looking at the run")?;
+        let run = self.api.get(&path).await.context("reading the run")?;
         for template in templates(&run)? {
             let (key, status) = (text(template, "key")?, text(template, "status")?);
             let is_new = self.told.insert(key.clone(), status.clone()) != Some(status.clone());

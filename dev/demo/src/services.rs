@@ -37,7 +37,7 @@ pub async fn fresh(
         }
         None => admin.post("/api/services", &body).await,
     };
-    let service = service.with_context(|| format!("making the service {name}"))?;
+    let service = service.with_context(|| format!("creating the service {name}"))?;
     let substitute = substitute.map_or(String::new(), |it| format!(", fallback {}", it.name));
     steps.say(&format!(
         "service {name} may spend {budget_usd:.2} USD a day{substitute}"

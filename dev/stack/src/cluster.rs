@@ -141,7 +141,7 @@ impl Cluster {
         let made = run(&mut command);
         std::fs::remove_file(&password_file).context("removing the initial password")?;
         made.map(drop)
-            .with_context(|| format!("making a Postgres cluster in {}", self.dir.display()))
+            .with_context(|| format!("creating a Postgres cluster in {}", self.dir.display()))
     }
 
     fn copy_data(&self, data: &Path) -> Result<()> {
@@ -251,7 +251,7 @@ impl Cluster {
             .wait()
             .context("waiting for Postgres in single-user mode")?;
         if !status.success() {
-            bail!("Postgres in single-user mode ended with {status}");
+            bail!("Postgres in single-user mode exited with {status}");
         }
         Ok(())
     }

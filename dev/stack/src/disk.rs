@@ -14,7 +14,7 @@ pub fn free_mib(path: &Path) -> Result<u64> {
         .find(|it| it.exists())
         .context("no such path")?;
     let stat = statvfs(existing)
-        .with_context(|| format!("asking for free space in {}", existing.display()))?;
+        .with_context(|| format!("checking the free space in {}", existing.display()))?;
     Ok(stat.blocks_available() * stat.fragment_size() / MIB)
 }
 
@@ -36,7 +36,7 @@ pub fn require(path: &Path, needed: u64, what: &str) -> Result<()> {
     let free = free_mib(path)?;
     if free < needed {
         bail!(
-            "{what} needs about {needed} MiB, but only {free} MiB are free at {}; make room, or put it elsewhere (XDG_CACHE_HOME for builds)",
+            "{what} needs about {needed} MiB, but only {free} MiB are free at {}; free some space, or use another disk (XDG_CACHE_HOME for builds)",
             path.display()
         );
     }

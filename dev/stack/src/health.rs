@@ -74,10 +74,10 @@ async fn recorded_broker(installation: &Installation, ports: &Ports) -> Result<S
 pub async fn rabbitmq(port: u16, password: &str) -> Result<String> {
     let password = password.to_owned();
     let login = tokio::task::spawn_blocking(move || rabbitmq::login(port, &password));
-    match login.await.context("asking the broker")? {
+    match login.await.context("connecting to the broker")? {
         Login::Accepted => Ok(format!("answers on port {port}")),
         Login::Refused => Err(WrongPassword.into()),
-        Login::NoAnswer => bail!("no broker answers on port {port}"),
+        Login::NoAnswer => bail!("no broker responds on port {port}"),
     }
 }
 
@@ -101,7 +101,7 @@ where
         }
         if started.elapsed() > SUPERVISOR_START && supervisor::running(layout)?.is_none() {
             bail!(
-                "the supervisor, which starts {name}, has ended; its log ends:\n{}",
+                "the supervisor, which starts {name}, has exited; its log ends:\n{}",
                 crate::logs::tail(layout, "supervisor", 15)
             );
         }

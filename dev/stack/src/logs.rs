@@ -35,7 +35,7 @@ pub fn show(layout: &Layout, name: &str, lines: usize, follow: bool) -> Result<(
     let names = names(layout);
     if !names.iter().any(|it| it == name) {
         bail!(
-            "there is no log of {name:?}; there are: {}",
+            "no log is named {name:?}. Available logs: {}",
             names.join(" ")
         );
     }
@@ -95,7 +95,7 @@ impl Followed {
             // Just moved aside; its successor is not there yet.
             return Ok(added);
         };
-        if identity(&current.metadata().context("looking at the log")?) == ours {
+        if identity(&current.metadata().context("reading the log")?) == ours {
             return Ok(added);
         }
         // Nothing is written to a log any more when it has a successor.
@@ -110,16 +110,16 @@ impl Followed {
         let position = self
             .file
             .stream_position()
-            .context("asking for the place")?;
+            .context("reading the position in the log")?;
         if self.metadata()?.len() < position {
             // Emptied by somebody.
-            self.file.rewind().context("going back to its beginning")?;
+            self.file.rewind().context("rewinding the log")?;
         }
         read_rest(&mut self.file)
     }
 
     fn metadata(&self) -> Result<Metadata> {
-        self.file.metadata().context("looking at the log")
+        self.file.metadata().context("reading the log")
     }
 }
 
@@ -129,8 +129,8 @@ fn skipped(path: &Path, followed: (u64, u64), current: &File) -> Result<Vec<u8>>
     let Ok(mut between) = open(&aside(path)) else {
         return Ok(Vec::new());
     };
-    let is = identity(&between.metadata().context("looking at the log")?);
-    let current = identity(&current.metadata().context("looking at the log")?);
+    let is = identity(&between.metadata().context("reading the log")?);
+    let current = identity(&current.metadata().context("reading the log")?);
     if is == followed || is == current {
         return Ok(Vec::new());
     }

@@ -170,7 +170,7 @@ impl Ports {
     /// When it is newer than the last `devart up`.
     pub fn of(&self, part: &str) -> Result<u16> {
         let number = self.parts.get(part).copied();
-        number.with_context(|| format!("no port of {part} is recorded; run `devart up`"))
+        number.with_context(|| format!("no port is recorded for {part}; run `devart up`"))
     }
 
     fn entries(&self) -> Vec<(String, String)> {
@@ -258,7 +258,7 @@ impl Port {
         }
         (default..=u16::MAX)
             .find(|candidate| free(*candidate))
-            .with_context(|| format!("no free port from {default} on; set {variable}"))
+            .with_context(|| format!("no free port at or above {default}; set {variable}"))
     }
 }
 

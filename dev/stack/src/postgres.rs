@@ -63,7 +63,7 @@ impl Choice {
             let wanted = made.major()?;
             ensure!(
                 wanted == have,
-                "{} was made with PostgreSQL {have}, but {VARIABLE} asks for {wanted}: unset it, \
+                "{} was created with PostgreSQL {have}, but {VARIABLE} asks for {wanted}: unset it, \
                  or begin with an empty database",
                 data.display()
             );

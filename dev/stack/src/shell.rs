@@ -46,7 +46,7 @@ fn judge(command: &Command, status: ExitStatus, log: &Path, start: u64) -> Resul
         return Ok(());
     }
     bail!(
-        "{} ended with {status}; the end of {}:\n{}",
+        "{} exited with {status}; the end of {}:\n{}",
         command.get_program().display(),
         log.display(),
         tail(log, start)

@@ -18,7 +18,7 @@ pub fn main(command: impl FnOnce() -> Result<()>) -> ExitCode {
     match command() {
         Ok(()) if output::failure().is_some() => {
             let why = output::failure().unwrap_or_default();
-            warn!("devart: not everything could be printed: {why}");
+            warn!("devart: could not write the output: {why}");
             ExitCode::FAILURE
         }
         Ok(()) => ExitCode::SUCCESS,

@@ -173,7 +173,7 @@ async fn comes_to(api: &Api, task_id: &str, status: &str) -> Result<()> {
 fn must_go_on(started: Instant, what: &Value) -> Result<()> {
     ensure!(
         started.elapsed() < PATIENCE,
-        "the demo's agent has not done its part (see: devart logs {}): {what}",
+        "the demo's agent did not finish (see: devart logs {}): {what}",
         demo_agent::PART
     );
     Ok(())

@@ -80,7 +80,7 @@ impl Worker {
         let connected = Connection::connect(&broker, ConnectionProperties::default());
         let connection = timeout(CONNECT_TIMEOUT, connected)
             .await
-            .context("the broker does not answer")?
+            .context("the broker does not respond")?
             .context("logging in at the broker")?;
         let channel = connection.create_channel().await?;
         channel.basic_qos(1, BasicQosOptions::default()).await?;
@@ -143,7 +143,7 @@ impl Worker {
             200 => {}
             // It is no longer to be had, or waits for money.
             404 | 409 => return Ok(()),
-            _ => bail!("starting a task was answered {status}: {task}"),
+            _ => bail!("starting a task returned {status}: {task}"),
         }
         let lease = text(&task, "lease_token")?;
         self.leases.insert(lease.clone());

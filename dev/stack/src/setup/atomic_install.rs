@@ -14,7 +14,7 @@ pub fn place(
 ) -> Result<()> {
     // Beside their place, so that the programs need only new names.
     let work = directory.join(random::word(8));
-    std::fs::create_dir_all(&work).context("making a directory for the programs")?;
+    std::fs::create_dir_all(&work).context("creating a directory for the programs")?;
     let placed = bring(&work).and_then(|from| take(&from, programs, directory));
     let _ = std::fs::remove_dir_all(work);
     placed
@@ -23,7 +23,7 @@ pub fn place(
 fn take(from: &Path, programs: &[&str], directory: &Path) -> Result<()> {
     for name in programs {
         std::fs::rename(from.join(name), directory.join(name))
-            .with_context(|| format!("putting {name} in its place"))?;
+            .with_context(|| format!("installing {name}"))?;
     }
     Ok(())
 }

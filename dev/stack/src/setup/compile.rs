@@ -105,7 +105,7 @@ fn cargo(
 /// Tells pgrx which Postgres to build against, whatever a developer's own `~/.pgrx` says.
 fn pgrx_environment(postgres: &Postgres) -> Result<[(&'static str, OsString); 2]> {
     let home: PathBuf = cache_dir()?.join("pgrx");
-    std::fs::create_dir_all(&home).with_context(|| format!("making {}", home.display()))?;
+    std::fs::create_dir_all(&home).with_context(|| format!("creating {}", home.display()))?;
     // pgrx asks cargo to watch this file, and cargo builds again as long as it is missing.
     let config = home.join("config.toml");
     if !config.exists() {

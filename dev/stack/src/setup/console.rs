@@ -52,7 +52,7 @@ fn build(layout: &Layout, stage: &Stage, log: &Path) -> Result<()> {
     run_logged(build.args(["run", "build"]).current_dir(&folder), log)?;
     let mut compress = node::command(layout, "node");
     run_logged(compress.arg("compress.mjs").current_dir(&folder), log)?;
-    std::fs::write(stamp_file(layout), sources).context("remembering what was built")
+    std::fs::write(stamp_file(layout), sources).context("recording the build")
 }
 
 fn folder(layout: &Layout) -> PathBuf {

@@ -13,7 +13,7 @@ use crate::shell::run_logged;
 /// Fetches the package, and puts its program `usr/bin/NAME` where `program` says.
 pub fn fetch(package: &str, program: &Path, log: &Path) -> Result<()> {
     let work = std::env::temp_dir().join(format!("devart-{package}-{}", random::word(8)));
-    std::fs::create_dir(&work).context("making a directory for the package")?;
+    std::fs::create_dir(&work).context("creating a directory for the package")?;
     let fetched = fetch_in(&work, package, program, log);
     let _ = std::fs::remove_dir_all(&work);
     fetched.with_context(|| {
@@ -33,15 +33,19 @@ fn fetch_in(work: &Path, package: &str, program: &Path, log: &Path) -> Result<()
     let archive = std::fs::read_dir(work)
         .context("reading the directory")?
         .find_map(|entry| Some(entry.ok()?.path()))
-        .context("apt-get brought nothing")?;
-    let name = program.file_name().context("a program has a name")?;
+        .context("apt-get downloaded no package")?;
+    let name = program
+        .file_name()
+        .context("the program's path has no file name")?;
     let inside = Path::new("usr/bin").join(name);
     unpack(&archive, &inside, work)?;
-    let folder = program.parent().context("a program is in a directory")?;
-    std::fs::create_dir_all(folder).context("making a directory for tools")?;
+    let folder = program
+        .parent()
+        .context("the program's path has no directory")?;
+    std::fs::create_dir_all(folder).context("creating a directory for tools")?;
     let draft = program.with_extension("new");
     std::fs::copy(work.join(inside), &draft).context("copying the program")?;
-    std::fs::rename(&draft, program).context("putting the program in its place")
+    std::fs::rename(&draft, program).context("installing the program")
 }
 
 /// Only the one file.

@@ -20,7 +20,7 @@ pub fn with_source<T>(
     build: impl FnOnce(&Path) -> Result<T>,
 ) -> Result<T> {
     let work = std::env::temp_dir().join(format!("devart-{package}-{}", random::word(8)));
-    std::fs::create_dir(&work).context("making a directory for the build")?;
+    std::fs::create_dir(&work).context("creating a directory for the build")?;
     let built = fetch(package, release, &work, log)
         .and_then(|()| build(&unpacked(&work)?))
         .with_context(|| format!("could not build {package} from Debian's source package"));
@@ -35,7 +35,7 @@ fn fetch(package: &str, release: &str, work: &Path, log: &Path) -> Result<()> {
         &work.join("lists/partial"),
         &work.join("cache/archives/partial"),
     ] {
-        std::fs::create_dir_all(dir).with_context(|| format!("making {}", dir.display()))?;
+        std::fs::create_dir_all(dir).with_context(|| format!("creating {}", dir.display()))?;
     }
     let mirror = Mirror::of_this_machine()?;
     std::fs::write(parts.join("source.sources"), mirror.source_entry(release))

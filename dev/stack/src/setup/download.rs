@@ -9,7 +9,8 @@ use devart_common::hash::file_sha256;
 /// Brings a file to its place, or nothing at all. `watch` hears how many bytes have come.
 pub fn fetch(url: &str, place: &Path, sha256: &str, watch: impl FnMut(u64)) -> Result<()> {
     if let Some(folder) = place.parent() {
-        std::fs::create_dir_all(folder).with_context(|| format!("making {}", folder.display()))?;
+        std::fs::create_dir_all(folder)
+            .with_context(|| format!("creating {}", folder.display()))?;
     }
     // Another clone may be at it, too.
     let mut draft = place.as_os_str().to_owned();

@@ -89,14 +89,14 @@ impl File {
 
     /// Readable for the bridge, whose user cannot enter the cache.
     fn share(&self, cache: &Path, place: &Path) -> Result<()> {
-        std::fs::create_dir_all(place).with_context(|| format!("making {}", place.display()))?;
+        std::fs::create_dir_all(place).with_context(|| format!("creating {}", place.display()))?;
         let (from, to) = (cache.join(self.name), place.join(self.name));
         let _ = std::fs::remove_file(&to);
         if std::fs::hard_link(&from, &to).is_err() {
             std::fs::copy(&from, &to).with_context(|| format!("copying {}", from.display()))?;
         }
         std::fs::set_permissions(&to, std::fs::Permissions::from_mode(0o644))
-            .context("opening the model to its reader")
+            .context("setting the model's permissions")
     }
 }
 

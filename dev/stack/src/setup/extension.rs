@@ -31,12 +31,11 @@ pub fn is_current(layout: &Layout, postgres: &Postgres) -> Result<bool> {
 pub fn install(layout: &Layout, postgres: &Postgres, built: &Path, log: &Path) -> Result<()> {
     let sources = source_hash(layout)?;
     let draft = std::env::temp_dir().join(format!("devart-{}", random::word(10)));
-    std::fs::create_dir(&draft).context("making a directory for the extension's files")?;
+    std::fs::create_dir(&draft).context("creating a directory for the extension's files")?;
     let installed = install_from(&draft, layout, postgres, built, log);
     let _ = std::fs::remove_dir_all(&draft);
     installed?;
-    std::fs::write(stamp_file(postgres)?, stamp(&sources, postgres)?)
-        .context("remembering the build")
+    std::fs::write(stamp_file(postgres)?, stamp(&sources, postgres)?).context("recording the build")
 }
 
 fn install_from(

@@ -61,7 +61,7 @@ pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<((), String)
 
 /// Gives what was done for it.
 fn bring(layout: &Layout, directory: &Path, stage: &Stage, log: &Path) -> Result<&'static str> {
-    std::fs::create_dir_all(directory).context("making a directory for the programs")?;
+    std::fs::create_dir_all(directory).context("creating a directory for the programs")?;
     if !directory.join("etcd").exists() {
         debian_program::fetch("etcd-server", &directory.join("etcd"), log)?;
     }
@@ -73,7 +73,7 @@ fn bring(layout: &Layout, directory: &Path, stage: &Stage, log: &Path) -> Result
     match build(&layout.repo.join(MODULE), directory, stage, log) {
         Ok(()) => Ok("built"),
         Err(not_built) => Err(anyhow!(
-            "{not_fetched:#}; nor does Go build it: {not_built:#}"
+            "{not_fetched:#}; building it with Go also failed: {not_built:#}"
         )),
     }
 }

@@ -27,7 +27,7 @@ pub fn record(layout: &Layout) -> Result<((), String)> {
 
     let (file, list) = (layout.home().join("tools/lacking"), lacking.join("\n"));
     if std::fs::read_to_string(&file).ok().as_ref() != Some(&list) {
-        std::fs::create_dir_all(layout.home().join("tools")).context("making .devart/tools")?;
+        std::fs::create_dir_all(layout.home().join("tools")).context("creating .devart/tools")?;
         std::fs::write(&file, list).with_context(|| format!("writing {}", file.display()))?;
     }
     let summary = match lacking.is_empty() {

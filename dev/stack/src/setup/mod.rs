@@ -75,7 +75,9 @@ pub fn take_built(layout: &Layout) -> Result<Changed> {
     layout.create()?;
     layout.create_state()?;
     let this = std::env::current_exe().context("looking for this program")?;
-    let built = this.parent().context("this program is nowhere")?;
+    let built = this
+        .parent()
+        .context("the executable has no parent directory")?;
     let programs = programs::of_installation(layout)?;
     let changed = programs::copy(&programs, built, &layout.bin_dir())?;
     Ok(Changed {

@@ -43,7 +43,7 @@ impl NoServers {
 
 fn install(path: &str, mode: &str, text: &str) -> Result<()> {
     let draft = std::env::temp_dir().join(format!("devart-{}", devart_common::random::word(10)));
-    std::fs::write(&draft, text).context("drafting a file for /etc")?;
+    std::fs::write(&draft, text).context("writing a temporary file for /etc")?;
     let done = run(as_root("install")?
         .args(["-D", "-m", mode])
         .arg(&draft)

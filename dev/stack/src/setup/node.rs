@@ -96,7 +96,7 @@ fn is_new_enough(version: &str) -> bool {
 fn of_makers(stage: &Stage, log: &Path) -> Result<PathBuf> {
     let machine = std::env::consts::ARCH;
     let Some((_, end, sha256)) = ARCHIVES.iter().find(|(name, ..)| *name == machine) else {
-        bail!("install Node.js 22 with npm: there is none to be fetched for {machine}");
+        bail!("install Node.js 22 with npm: no download is available for {machine}");
     };
     let name = format!("node-{VERSION}-{end}");
     let folder = cache_dir()?.join(&name);
@@ -144,9 +144,9 @@ pub fn install(layout: &Layout, folder: &Path, log: &Path) -> Result<bool> {
         .current_dir(folder);
     run_logged(&mut install, log).with_context(|| {
         let folder = folder.display();
-        format!("could not install the packages of {folder}; is there a network?")
+        format!("could not install the packages of {folder}; check the network connection")
     })?;
-    std::fs::write(stamp, wanted).context("remembering what was installed")?;
+    std::fs::write(stamp, wanted).context("recording the installed packages")?;
     Ok(true)
 }
 

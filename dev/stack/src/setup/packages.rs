@@ -96,7 +96,7 @@ pub fn not_installed(wanted: Vec<String>) -> Result<Vec<String>> {
         .args(["-W", "-f", "${Package} ${db:Status-Status}\n"])
         .args(&wanted)
         .output()
-        .context("asking dpkg what is installed")?;
+        .context("listing the installed packages")?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     let installed: HashSet<&str> = text
         .lines()
@@ -185,7 +185,8 @@ fn disable_system_broker(log: &Path) {
 }
 
 pub(super) fn update_lists(log: &Path) -> Result<()> {
-    apt_get(&["update"], log).context("could not read the package lists; is there a network?")
+    apt_get(&["update"], log)
+        .context("could not read the package lists; check the network connection")
 }
 
 fn apt_get(arguments: &[&str], log: &Path) -> Result<()> {

@@ -55,8 +55,8 @@ pub fn ensure(
             .arg(layout.repo.join(TEST_REQUIREMENTS));
     }
     run_logged(&mut install, log)
-        .context("could not install the SDK's requirements; is there a network?")?;
-    std::fs::write(&stamp_file, wanted).context("remembering what was installed")?;
+        .context("could not install the SDK's requirements; check the network connection")?;
+    std::fs::write(&stamp_file, wanted).context("recording the installed packages")?;
     Ok((
         (),
         if with_tests {

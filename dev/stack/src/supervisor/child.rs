@@ -110,8 +110,8 @@ impl Child {
         let log = self.log_dir.join(format!("{}.log", self.part.name));
         let log = Rc::new(RefCell::new(Log::at(log)));
         let mut child = self.spawn()?;
-        let pid =
-            i32::try_from(child.id().context("it ended at once")?).context("an impossible pid")?;
+        let pid = i32::try_from(child.id().context("the process exited immediately")?)
+            .context("the process id is out of range")?;
         self.record
             .update(self.part.name, |state| state.process = Process::of(pid));
         self.say(&format!("started, pid {pid}"));
@@ -120,7 +120,7 @@ impl Child {
             child.stderr.take().map(|it| self.pump(it, &log)),
         ];
         let ended = tokio::select! {
-            status = child.wait() => Some(status.context("waiting for it")?),
+            status = child.wait() => Some(status.context("waiting for the process")?),
             _ = stopped.changed() => {
                 self.stop(&mut child, pid).await;
                 None

@@ -64,7 +64,7 @@ impl Log {
             .is_some_and(|(_, size)| *size >= self.largest)
         {
             self.file = None;
-            std::fs::rename(&self.path, aside(&self.path)).context("moving the full log aside")?;
+            std::fs::rename(&self.path, aside(&self.path)).context("rotating the log")?;
         }
         let (file, size) = match &mut self.file {
             Some(open) => open,

@@ -129,7 +129,8 @@ pub fn database_is_to_be_migrated(layout: &Layout) -> Result<()> {
 
 /// Has the supervisor start our programs.
 pub fn database_is_migrated(layout: &Layout) -> Result<()> {
-    std::fs::write(migrated_file(layout), "").context("telling the supervisor to go on")
+    std::fs::write(migrated_file(layout), "")
+        .context("telling the supervisor to start the services")
 }
 
 fn lock_file(layout: &Layout) -> std::path::PathBuf {
@@ -138,8 +139,8 @@ fn lock_file(layout: &Layout) -> std::path::PathBuf {
 
 /// Pid, clone and start time.
 fn pid_text(layout: &Layout) -> Result<String> {
-    let pid = i32::try_from(std::process::id()).context("an impossible pid")?;
-    let this = Process::of(pid).context("looking at this process")?;
+    let pid = i32::try_from(std::process::id()).context("the process id is out of range")?;
+    let this = Process::of(pid).context("inspecting this process")?;
     let clone = layout.repo.display();
     Ok(format!("{pid}\n{clone}\n{}\n", this.started))
 }

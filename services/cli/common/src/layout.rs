@@ -262,8 +262,7 @@ impl Layout {
 
     fn note_owner(&self, state: &Path) -> Result<()> {
         let note = format!("{}{}{}", NOTE.0, self.repo.display(), NOTE.1);
-        std::fs::write(state.join("README"), note)
-            .context("writing the note about whose state this is")
+        std::fs::write(state.join("README"), note).context("recording the state directory's clone")
     }
 }
 
@@ -276,7 +275,7 @@ fn environment() -> BTreeMap<String, String> {
 }
 
 fn make_dir(path: &Path, mode: u32) -> Result<()> {
-    std::fs::create_dir_all(path).with_context(|| format!("making {}", path.display()))?;
+    std::fs::create_dir_all(path).with_context(|| format!("creating {}", path.display()))?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode))
         .with_context(|| format!("setting the mode of {}", path.display()))
 }

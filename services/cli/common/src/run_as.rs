@@ -34,7 +34,7 @@ impl ServerUser {
         match User::from_name(account).with_context(|| format!("looking up the user {account}"))? {
             Some(user) => Ok(Self::Other(user)),
             None => bail!(
-                "there is no user {account} on this machine; its Debian package makes it: run `devart setup`"
+                "there is no user {account} on this machine; its Debian package creates it: run `devart setup`"
             ),
         }
     }
@@ -76,18 +76,18 @@ impl ServerUser {
     pub fn make_dir(&self, path: &Path, mode: u32) -> Result<()> {
         if let Some(parent) = path.parent() {
             std::fs::create_dir_all(parent)
-                .with_context(|| format!("making {}", parent.display()))?;
+                .with_context(|| format!("creating {}", parent.display()))?;
         }
         match std::fs::create_dir(path) {
             Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
-                Err(error).with_context(|| format!("making {}", path.display()))?;
+                Err(error).with_context(|| format!("creating {}", path.display()))?;
             }
             _ => {}
         }
         let dir = open_dir(path)?;
         let owner = dir
             .metadata()
-            .with_context(|| format!("looking at {}", path.display()))?
+            .with_context(|| format!("reading {}", path.display()))?
             .uid();
         ensure!(
             [geteuid().as_raw(), self.uid()].contains(&owner),
@@ -95,8 +95,9 @@ impl ServerUser {
             path.display()
         );
         if let Self::Other(user) = self {
-            fchown(&dir, Some(user.uid.as_raw()), Some(user.gid.as_raw()))
-                .with_context(|| format!("giving {} to {}", path.display(), user.name))?;
+            fchown(&dir, Some(user.uid.as_raw()), Some(user.gid.as_raw())).with_context(|| {
+                format!("changing the owner of {} to {}", path.display(), user.name)
+            })?;
         }
         dir.set_permissions(std::fs::Permissions::from_mode(mode))
             .with_context(|| format!("setting the mode of {}", path.display()))
@@ -111,7 +112,7 @@ impl ServerUser {
             .stdin(Stdio::null())
             .output()
             .context("starting /bin/sh")?;
-        judge(&output).with_context(|| format!("making directories in {}", dir.display()))
+        judge(&output).with_context(|| format!("creating directories in {}", dir.display()))
     }
 
     /// Puts a file in place, in a directory of this user's own: in one step, closed to others.

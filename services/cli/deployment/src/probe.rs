@@ -37,7 +37,7 @@ pub async fn postgres(database_url: &str) -> Result<String> {
     let version: String = sqlx::query_scalar("select current_setting('server_version')")
         .fetch_one(&mut connection)
         .await
-        .context("asking for the version")?;
+        .context("reading the server's version")?;
     connection.close().await.context("closing the connection")?;
     Ok(format!("PostgreSQL {version}"))
 }
@@ -46,7 +46,7 @@ pub async fn postgres(database_url: &str) -> Result<String> {
 pub async fn connect(database_url: &str) -> Result<PgConnection> {
     const INVALID_PASSWORD: &str = "28P01";
     let connected = tokio::time::timeout(PATIENCE, database::connect(database_url)).await;
-    connected.context("no answer")?.map_err(|error| {
+    connected.context("timed out")?.map_err(|error| {
         let refused = error.downcast_ref::<sqlx::Error>();
         let refused = refused.and_then(|it| it.as_database_error()?.code());
         if refused.as_deref() == Some(INVALID_PASSWORD) {
@@ -60,7 +60,7 @@ pub async fn connect(database_url: &str) -> Result<PgConnection> {
 pub async fn migrations(database_url: &str) -> Result<String> {
     match tokio::time::timeout(PATIENCE, devart_migrate::outstanding(database_url))
         .await
-        .context("no answer")??
+        .context("timed out")??
     {
         0 => Ok("current".to_owned()),
         count => bail!("{count} not applied"),
@@ -77,12 +77,12 @@ pub async fn ready(url: &str) -> Result<String> {
     let client = http_client::local()
         .timeout(PATIENCE)
         .build()
-        .context("making an HTTP client")?;
+        .context("creating an HTTP client")?;
     let answer = client
         .get(format!("{url}/readyz"))
         .send()
         .await
-        .with_context(|| format!("no answer from {url}"))?;
+        .with_context(|| format!("no response from {url}"))?;
     if !answer.status().is_success() {
         bail!(
             "not ready: {} {}",

@@ -22,7 +22,7 @@ impl MigrationLock {
         )
         .execute(&mut connection)
         .await
-        .context("waiting for another migrate")?;
+        .context("waiting for another migration")?;
         Ok(Self(connection))
     }
 

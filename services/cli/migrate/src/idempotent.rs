@@ -119,10 +119,10 @@ async fn catalog(connection: &mut PgConnection) -> Result<String> {
     let fingerprint = sqlx::query_scalar(include_str!("catalog.sql"))
         .fetch_one(&mut *connection)
         .await
-        .context("looking at what the files have made")?;
+        .context("reading the catalog")?;
     sqlx::raw_sql("set local search_path to default")
         .execute(connection)
         .await
-        .context("giving the search path back")?;
+        .context("restoring the search path")?;
     Ok(fingerprint)
 }

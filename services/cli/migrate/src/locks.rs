@@ -54,7 +54,7 @@ async fn attempt<T>(
     sqlx::raw_sql(WAIT)
         .execute(&mut *transaction)
         .await
-        .context("limiting how long locks are waited for")?;
+        .context("setting lock_timeout")?;
     match work(&mut *transaction).await {
         Ok(value) => {
             transaction.commit().await.context("committing")?;
@@ -84,6 +84,6 @@ async fn oldest_holder(connection: &mut PgConnection) -> Result<String> {
     let holder: Option<String> = sqlx::query_scalar(include_str!("oldest_holder.sql"))
         .fetch_optional(connection)
         .await
-        .context("looking for who is in the way")?;
+        .context("looking for blocking sessions")?;
     Ok(holder.unwrap_or_default())
 }

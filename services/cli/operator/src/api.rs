@@ -26,7 +26,7 @@ impl Api {
     /// Speaks to the API at `url` with a person's token.
     pub fn new(url: &str, token: &str) -> Result<Self> {
         let client = http_client::toward(url)?;
-        let client = client.build().context("making an HTTP client")?;
+        let client = client.build().context("creating an HTTP client")?;
         Ok(Self {
             client,
             url: url.to_owned(),
@@ -105,7 +105,7 @@ impl Api {
     ) -> Result<Response> {
         let sent = self.request(method, path, body).send().await;
         let answer =
-            sent.context("the API did not answer; is it running? Check with `devart status`")?;
+            sent.context("the API did not respond; is it running? Check with `devart status`")?;
         let status = answer.status();
         if status.is_success() {
             return Ok(answer);
@@ -166,7 +166,7 @@ fn bearer(token: &str) -> (&'static str, String) {
 /// Status and body; null where there is none.
 async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
     let sent = request.timeout(PATIENCE).send().await;
-    let response = sent.context("the API did not answer")?;
+    let response = sent.context("the API did not respond")?;
     let status = response.status().as_u16();
     let body = response
         .text()
@@ -188,7 +188,7 @@ async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
 fn success(path: &str, (status, body): (u16, Value)) -> Result<Value> {
     ensure!(
         (200..300).contains(&status),
-        "{path} answered {status}: {body}"
+        "{path} returned {status}: {body}"
     );
     Ok(body)
 }

@@ -18,7 +18,7 @@ pub async fn of(connection: &mut PgConnection, email: &str) -> Result<Vec<GivenK
         .bind(email)
         .fetch_all(connection)
         .await
-        .with_context(|| format!("looking for the keys that {email} gave out"))
+        .with_context(|| format!("looking for the keys that {email} issued"))
 }
 
 /// Says what becomes of them now that the person may do something else.

@@ -62,7 +62,7 @@ pub async fn put(
         .fetch_one(connection)
         .await
         .map_err(database::explain)
-        .with_context(|| format!("making the account {email}"))
+        .with_context(|| format!("creating the account {email}"))
 }
 
 /// Whether there is an account for this address.

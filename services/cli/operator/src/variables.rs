@@ -13,7 +13,7 @@ pub fn parse(given: &[String], schema: &Value) -> Result<Value> {
     for text in given {
         let (name, text) = text
             .split_once('=')
-            .with_context(|| format!("a variable is given as NAME=VALUE: {text}"))?;
+            .with_context(|| format!("expected a variable as NAME=VALUE: {text}"))?;
         ensure!(!members.contains_key(name), "{name} is given twice");
         let types = types_of(name, schema);
         let allows = |value: &Value| match value {

@@ -195,7 +195,7 @@ impl Reader {
             {
                 Ok(())
             }
-            _ if self.done.is_some() => bail!("there must be one document only"),
+            _ if self.done.is_some() => bail!("the file must contain one document only"),
             Event::SequenceStart(anchor, _) => self.begin(Open::List(Vec::new()), anchor, line),
             Event::MappingStart(anchor, _) => {
                 self.begin(Open::Object(Map::new(), None), anchor, line)
@@ -204,7 +204,7 @@ impl Reader {
             Event::Alias(anchor) => {
                 let value = self.anchors.get(&anchor).cloned();
                 let Some(value) = value else {
-                    bail!("an alias must not repeat what contains it");
+                    bail!("an alias cannot refer to a node that contains it");
                 };
                 let repeated = parts(&value);
                 self.put(value, repeated, line)

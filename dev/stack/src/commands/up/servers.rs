@@ -224,6 +224,6 @@ impl Configuration {
     }
 
     fn remember(&self) -> Result<()> {
-        std::fs::write(&self.file, &self.hash).context("remembering the configuration")
+        std::fs::write(&self.file, &self.hash).context("recording the configuration")
     }
 }

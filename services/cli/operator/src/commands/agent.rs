@@ -85,7 +85,7 @@ pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
     let key = row
         .get("api_key")
         .and_then(Value::as_str)
-        .context("the database gave no key")?;
+        .context("the database returned no key")?;
     Ok(key.to_owned())
 }
 

@@ -154,7 +154,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .bind(id)
         .fetch_all(&mut connection)
         .await
-        .context("looking at what waits")?;
+        .context("listing pending approvals")?;
     // What comes right after the id before it is the one that is asked for.
     let before = id.map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
     let troubles: Vec<Trouble> = sqlx::query_as(TROUBLES)
@@ -162,7 +162,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .bind(before)
         .fetch_all(&mut connection)
         .await
-        .context("looking at what failed or stands still")?;
+        .context("listing failed and stuck tasks")?;
     print_inbox(&waiting, &troubles, id.is_some());
     close(connection).await
 }
@@ -285,7 +285,7 @@ async fn act_as(connection: &mut PgConnection, person: Uuid) -> Result<()> {
     .bind(claims.to_string())
     .execute(connection)
     .await
-    .context("acting for the person")?;
+    .context("acting as the user")?;
     Ok(())
 }
 

@@ -150,7 +150,7 @@ async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
             .fetch_all(&mut *connection)
             .await
             .map_err(database::explain)
-            .context("asking for costs")?;
+            .context("reading the costs")?;
         tables.push(rows);
     }
     print_overview(tables, days);
@@ -209,7 +209,7 @@ async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
         .fetch_optional(&mut *connection)
         .await
         .map_err(database::explain)
-        .context("asking what the task has cost")?;
+        .context("reading the task's cost")?;
     let (title, kind, own, children, wasted, Json(attempts)) =
         row.with_context(|| format!("there is no task {task_id}"))?;
     say!("{title:?} ({kind:?}) has cost {own} USD, and its descendants {children}");
@@ -221,7 +221,7 @@ async fn tell_of(connection: &mut PgConnection, task_id: Uuid) -> Result<()> {
         .bind(task_id)
         .fetch_optional(connection)
         .await
-        .context("asking why the task is flagged")?;
+        .context("reading the task's cost anomaly")?;
     match flag {
         Some((why, true, _)) => say!("It is flagged: {why}"),
         Some((why, false, Some(reason))) => say!("It was flagged: {why}\nuntil: {reason:?}"),

@@ -100,7 +100,7 @@ async fn topics(connection: &mut PgConnection) -> Result<()> {
     let topics: Vec<Topic> = sqlx::query_as("select * from devart_private.outbox_topics()")
         .fetch_all(connection)
         .await
-        .context("looking at the outbox")?;
+        .context("reading the outbox")?;
     if topics.is_empty() {
         say!("The outbox is empty.");
         return Ok(());
@@ -150,7 +150,7 @@ async fn messages(connection: &mut PgConnection, list: &List) -> Result<()> {
     .bind(list.limit)
     .fetch_all(connection)
     .await
-    .context("looking at the outbox")?;
+    .context("reading the outbox")?;
     if messages.is_empty() {
         say!("There are no such messages.");
     }
@@ -207,7 +207,7 @@ async fn buried(connection: &mut PgConnection, topic: Option<&str>) -> Result<Ve
         .bind(topic)
         .fetch_one(connection)
         .await
-        .context("looking at the outbox")
+        .context("reading the outbox")
 }
 
 /// Calls the function for each id once; gives how many it changed.

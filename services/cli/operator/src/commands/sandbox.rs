@@ -175,7 +175,7 @@ async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
         .bind(all)
         .fetch_all(db)
         .await
-        .context("looking at the sandboxes")?;
+        .context("reading the sandboxes")?;
     if rows.is_empty() {
         say!("There are no sandboxes. To make one: devart sandbox request AGENT");
         return Ok(());
@@ -234,7 +234,7 @@ async fn request(db: &mut PgConnection, it: &Request) -> Result<()> {
     .fetch_one(&mut *db)
     .await
     .map_err(database::explain)
-    .context("asking for a sandbox")?;
+    .context("requesting a sandbox")?;
     wait_until_it_runs(db, id).await?;
     say!("{id}");
     Ok(())
@@ -250,7 +250,7 @@ async fn wait_until_it_runs(db: &mut PgConnection, id: Uuid) -> Result<()> {
         .bind(id)
         .fetch_one(&mut *db)
         .await
-        .context("looking at the sandbox")?;
+        .context("reading the sandbox")?;
         let why = why.unwrap_or_else(|| "no reason is known".to_owned());
         match status.parse()? {
             SandboxStatus::Running => return Ok(()),

@@ -130,7 +130,7 @@ async fn add(connection: &mut PgConnection, it: &Add) -> Result<()> {
     .fetch_one(connection)
     .await
     .map_err(database::explain)
-    .with_context(|| format!("making the service account {}", it.name))?;
+    .with_context(|| format!("creating the service account {}", it.name))?;
     print_key(&created)
 }
 
@@ -154,7 +154,7 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
     )
     .fetch_all(connection)
     .await
-    .context("looking at the service accounts")?;
+    .context("reading the service accounts")?;
     if accounts.is_empty() {
         say!("There are no service accounts.");
         return Ok(());
@@ -187,7 +187,7 @@ async fn rotate(connection: &mut PgConnection, name: &str) -> Result<()> {
         .fetch_one(connection)
         .await
         .map_err(database::explain)
-        .with_context(|| format!("making a key for {name}"))?;
+        .with_context(|| format!("creating a key for {name}"))?;
     print_key(&key)
 }
 

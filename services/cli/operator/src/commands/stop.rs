@@ -160,7 +160,7 @@ pub async fn still_stopped(connection: &mut sqlx::PgConnection) -> Result<()> {
         sqlx::query_as("select scope::text, scope_id from devart.stops order by id limit 100")
             .fetch_all(connection)
             .await
-            .context("looking at what is stopped")?;
+            .context("listing stops and pauses")?;
     for (scope, id) in stops {
         print_stop(&scope, id);
     }

@@ -39,7 +39,7 @@ async fn link(connection: &mut PgConnection, email: &str) -> Result<()> {
         .fetch_one(connection)
         .await
         .map_err(database::explain)
-        .context("making a code")?;
+        .context("creating a code")?;
     say!("Within ten minutes, send this to the bot in a private chat: /link {code}");
     Ok(())
 }
@@ -51,7 +51,7 @@ async fn unlink(connection: &mut PgConnection, email: &str) -> Result<()> {
         .fetch_one(connection)
         .await
         .map_err(database::explain)
-        .context("ending the link")?;
+        .context("removing the link")?;
     match was_linked {
         true => say!("{email} is not linked to Telegram any more"),
         false => say!("{email} was not linked to Telegram"),

@@ -268,7 +268,7 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
     )
     .fetch_all(connection)
     .await
-    .context("looking at accounts")?;
+    .context("reading accounts")?;
     for it in lines {
         let since = match (it.last_sign_in_at, it.invited_until) {
             (_, Some(until)) => format!("invited until {}", until.date()),

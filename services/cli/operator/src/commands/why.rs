@@ -101,7 +101,7 @@ async fn tell(connection: &mut PgConnection, task_id: Uuid, format: Format) -> R
         .fetch_one(&mut *connection)
         .await
         .map_err(database::explain)
-        .with_context(|| format!("asking about the task {task_id}"))?;
+        .with_context(|| format!("reading the task {task_id}"))?;
     if format.json {
         table::print_json(&answer);
         return Ok(());
@@ -134,7 +134,7 @@ async fn list_stuck(connection: &mut PgConnection) -> Result<()> {
         .fetch_all(connection)
         .await
         .map_err(database::explain)
-        .context("looking for what is stuck")?;
+        .context("listing stuck tasks")?;
     if stuck.is_empty() {
         say!("No task is stuck. This check skips tasks that wait for an agent or an approval.");
         say!("To see what needs your attention: devart inbox");
