@@ -91,7 +91,8 @@ returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case p_kind
         when 'approval' then coalesce(p_approval.cost_usd, (
-            select w.needed_usd from devart_private.budget_waits w
+            select greatest(w.needed_usd, (p_approval.detail ->> 'needed_usd')::numeric)
+            from devart_private.budget_waits w
             where w.task_id = p_approval.subject_id and p_approval.subject = 'budget'))
         when 'run' then devart.run_cost(p_id)
         when 'task' then (
@@ -204,10 +205,9 @@ begin
     select t.* into v_task from devart.tasks t where t.id = acknowledge_failure.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', acknowledge_failure.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', acknowledge_failure.task_id), 'P0002');
     elsif v_task.status <> 'FAILED' then
-        perform devart_private.refuse_argument(
-            'task_id', 'names a task that has not failed', '55000');
+        perform devart_private.refuse_argument('task_id', 'The task has not failed.', '55000');
     end if;
     -- By then they have left the inbox by themselves.
     delete from devart_private.acknowledged_failures a
