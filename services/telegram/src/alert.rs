@@ -47,7 +47,7 @@ impl<'de> Deserialize<'de> for Alert {
     }
 }
 
-/// Approvals wait for long (sql/idempotent/telegram/726_approval_reminders.sql).
+/// Approvals wait for long (sql/idempotent/approvals/446_approval_alerts.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Reminder {
     /// How many wait; at most 1000.

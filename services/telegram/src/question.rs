@@ -24,7 +24,7 @@ const SHORT_EXCERPT: usize = 200;
 /// words answers the message.
 pub const REASONS: [(&str, &str); 2] = [("unneeded", "not needed"), ("risky", "too risky")];
 
-/// What the database says of an approval (sql/idempotent/telegram/724_telegram_questions.sql).
+/// What the database says of an approval (sql/idempotent/approvals/445_approval_summaries.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Question {
     /// What the buttons say.

@@ -41,7 +41,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- An approval that nothing handles could not be decided, and would hold up the expiry of all
--- others. People are reminded when half of its time is over (726_approval_reminders.sql).
+-- others. People are reminded when half of its time is over (446_approval_alerts.sql).
 create or replace function devart_private.approvals_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

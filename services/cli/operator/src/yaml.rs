@@ -1,4 +1,7 @@
 //! YAML as JSON, with the line of each part, so that a mistake is told where it is.
+//!
+//! `saphyr-parser` parses. The values are built here because `serde-saphyr` reads decimals as
+//! floats, which loses digits of amounts of money.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

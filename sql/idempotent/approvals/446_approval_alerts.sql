@@ -1,4 +1,27 @@
--- Reminders of approvals that nobody decides.
+-- Alerts about new approvals, and reminders of those that are still pending.
+
+-- Tells people that they are asked, over each topic that takes alerts.
+create or replace function devart_private.tell_of_question(p_approval devart.approvals)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
+        'approval_id', p_approval.id, 'subject', p_approval.subject,
+        'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
+        'expires_at', p_approval.expires_at))
+$$;
+
+create or replace function devart_private.approvals_after_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.tell_of_question(new);
+    return null;
+end
+$$;
+
+create or replace trigger approvals_after_insert after insert on devart.approvals
+    for each row when (new.status = 'PENDING')
+    execute function devart_private.approvals_after_insert();
 
 -- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
 -- many times.

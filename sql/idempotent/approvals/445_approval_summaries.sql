@@ -1,0 +1,124 @@
+-- What an alert shows of an approval, and whether that is enough to decide it.
+
+-- Whether a message shows this text as it is: all of it fits (p_most characters, as the bridge cuts
+-- it), nothing in it is invisible or turns the direction of reading, and no long blank keeps the
+-- rest out of sight. Joiners and variants are fine where scripts and emoji need them. What is
+-- invisible is also in services/kit/src/invisible.rs.
+create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select case
+        when p_text is null then true
+        when char_length(p_text) > p_most then false
+        else p_text !~ (
+            '[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1160'
+            '\u17B4\u17B5\u180B-\u180F\u200B\u200E\u200F\u2028-\u202E\u2060-\u206F\u2800\u3164'
+            '\uFE00-\uFE0E\uFEFF\uFFA0\uFFF0-\uFFFB\U0001BCA0-\U0001BCA3\U0001D173-\U0001D17A'
+            '\U000E0000-\U000E0FFF]'
+            '|\r(?!\n)'
+            '|(?<![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF\uFE0F])'
+            '[\u200C\u200D]'
+            '|[\u200C\u200D](?![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF])'
+            '|(?<![\u00A9\u00AE\u203C-\u3299\U0001F000-\U0001FAFF])\uFE0F(?!\u20E3)'
+            '|[ \t\u00A0\u2000-\u200A\u202F\u205F\u3000]{60}|(\n[ \t\r]*){5}')
+    end
+$$;
+
+-- What people are shown of an exact action that they are asked about. is_whole: this is all of it,
+-- as it is. Otherwise no button may say yes to it: nor where a blank only looks like a space, or a
+-- Cyrillic or Greek letter among Latin ones like one of them.
+create or replace function devart_private.action_in_words(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select jsonb_build_object(
+        'summary', p_approval.summary, 'action', left(t.text, 1000),
+        'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
+            and t.text !~ ('[\t\r\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]'
+                '|[A-Za-z][\u0370-\u052F]|[\u0370-\u052F][A-Za-z]'),
+        'usd', p_approval.cost_usd::text)
+    from (
+        select coalesce(
+            devart_private.as_text(p_approval.action), encode(p_approval.action, 'hex'))
+    ) as t (text)
+$$;
+
+-- What people are shown of a task that they are asked about: all that they say yes to
+-- (devart_private.task_digest), as far as it fits.
+create or replace function devart_private.task_in_words(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'description', left(p_task.description, 1000), 'payload', left(w.payload, 1000),
+        'usd', p_task.estimated_cost_usd::text, 'service', w.service,
+        'capabilities', left(w.capabilities, 1000),
+        'is_whole', devart_private.is_shown_as_it_is(p_task.title, 200)
+            and devart_private.is_shown_as_it_is(p_task.description, 400)
+            and devart_private.is_shown_as_it_is(w.payload, 400)
+            and devart_private.is_shown_as_it_is(w.service, 200)
+            and devart_private.is_shown_as_it_is(w.capabilities, 200))
+    from (
+        select nullif(devart.readable_json(p_task.payload), '{}')::text as payload,
+            nullif(array_to_string(p_task.required_capabilities, ', '), '') as capabilities,
+            (select s.name from devart.service_registry s
+             where s.id = p_task.service_id) as service
+    ) w
+$$;
+
+-- What people are shown of an approval: what exactly is asked, and how it stands. is_open: it still
+-- takes votes. is_whole: this is all that is asked, as it is, so that a button may say yes to it.
+-- state: changes whenever the message must.
+create or replace function devart_private.approval_in_words(p_approval devart.approvals)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_votes int := (select count(*) from devart_private.votes_for(p_approval.id));
+    v_is_current boolean := false;
+    v_status text := p_approval.status;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_approval.subject_id;
+    if v_status = 'PENDING' then
+        execute format(
+                'select %s($1)', devart_private.approval_handler('is_current', p_approval.subject))
+            into v_is_current using p_approval;
+        if not v_is_current or p_approval.expires_at <= now() then
+            v_status := 'EXPIRED';
+        end if;
+    end if;
+    return jsonb_build_object(
+        'subject', p_approval.subject, 'subject_id', p_approval.subject_id,
+        'status', v_status, 'is_open', v_status = 'PENDING',
+        'state', format('%s %s', v_status, v_votes),
+        'quorum', p_approval.quorum, 'votes', v_votes,
+        'voters', (
+            select coalesce(jsonb_agg(v.voter order by v.at), '[]') from devart.approval_votes v
+            where v.approval_id = p_approval.id and v.approve = (v_status = 'APPROVED')),
+        'expires_at', p_approval.expires_at,
+        'decision', p_approval.decision, 'note', left(p_approval.note, 500),
+        'is_own_request', p_approval.is_own_request, 'title', v_task.title,
+        'is_from_outside', devart.approval_trust(p_approval) = 'external')
+        || case
+            when p_approval.action is not null then devart_private.action_in_words(p_approval)
+            when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
+            when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
+                || jsonb_build_object('reason', format(
+                    '%s: %s', p_approval.detail ->> 'step', p_approval.detail ->> 'question'))
+                || case when not devart_private.is_shown_as_it_is(
+                        p_approval.detail ->> 'step', 200)
+                    then '{"is_whole": false}' else '{}' end::jsonb
+            when p_approval.subject = 'budget' then (
+                select jsonb_build_object(
+                    'reason', left(p_approval.detail ->> 'reason', 1000),
+                    'usd', p_approval.detail ->> 'needed_usd', 'service', s.name,
+                    'is_whole', devart_private.is_shown_as_it_is(v_task.title, 200)
+                        and devart_private.is_shown_as_it_is(s.name, 200))
+                from (select (p_approval.detail ->> 'service_id')::uuid) d (service_id)
+                left join devart.service_registry s on s.id = d.service_id)
+            else (
+                select jsonb_build_object(
+                    'payload', left(d.text, 1000),
+                    'is_whole', devart_private.is_shown_as_it_is(d.text, 400))
+                from (select devart.readable_json(p_approval.detail)::text) d (text))
+        end;
+end
+$$;
