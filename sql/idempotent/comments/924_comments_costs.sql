@@ -4,6 +4,12 @@ comment on function devart.add_model is
     'Adds a model to the gateway, or updates the one with this name. Prices are US dollars per '
     'million tokens. The provider, prices and output limit default to devart.model_catalog. For '
     'admins.';
+comment on function devart.test_model is
+    'Asks a gateway to make one small call to a model. The result appears in '
+    'devart.model_health.test_result. For admins.';
+comment on function devart.update_model_prices is
+    'Copies the catalog''s prices to all models, keeps overrides, and returns the differences. '
+    'catalog has newer entries to load first. For admins.';
 comment on function devart.remove_model is
     'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
 comment on function devart.gateway_token is

@@ -41,7 +41,7 @@ comment on view devart.marketplace is
 comment on table devart.marketplace_items is
     'Published versions of workflows and agents.';
 comment on view devart.model_status is
-    'Each model with its provider, budget and prices per million tokens.';
+    'Each model with its provider, health, budget and prices per million tokens.';
 comment on view devart.queue_depth is
     'Open tasks counted by status and priority.';
 comment on table devart.run_nodes is

@@ -2,8 +2,8 @@
 -- charge.
 
 -- What each attempt of a task cost, how it ended (null: it lasts), and how much of that was for
--- nothing: all that a failed or rescued attempt spent, but for the steps that it saved, from which
--- the next one went on. When the task has failed for good, these too.
+-- nothing: all that a failed or rescued attempt spent, except for its saved steps and the model
+-- calls that a later attempt replayed. If the task failed permanently, these count too.
 create or replace function devart_private.attempt_costs(p_task_id uuid)
 returns table (attempt int, spent_usd numeric, outcome text, wasted_usd numeric)
 language sql stable
@@ -12,8 +12,12 @@ set search_path = pg_catalog, pg_temp as $$
         select c.attempt, sum(c.amount_usd) as usd,
             coalesce(sum(c.amount_usd) filter (where exists (
                 select from devart.task_steps s
-                where s.task_id = c.task_id and s.hold_id = c.hold_id and s.status = 'DONE')), 0)
-                as saved_usd
+                where s.task_id = c.task_id and s.hold_id = c.hold_id and s.status = 'DONE'
+            ) or c.hold_id in (
+                select r.replay_of from devart.model_calls r
+                join devart.model_calls o on o.id = r.replay_of
+                where r.task_id = p_task_id and r.attempt > o.attempt
+            )), 0) as saved_usd
         from devart.charges c
         where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
         group by c.attempt

@@ -8,10 +8,34 @@ create or replace view devart.model_status with (security_invoker = true) as
 select
     m.id, s.name, m.provider, m.upstream, m.max_output_tokens, s.status, s.budget_usd, s.period,
     s.spent_usd, s.held_usd, f.name as fallback, p.input_price, p.output_price,
-    p.cached_input_price, p.cache_write_price, m.created_at
+    p.cached_input_price, p.cache_write_price, m.created_at,
+    strpos(m.upstream, '*') > 0 as is_pattern,
+    case
+        when not g.is_online then 'no_gateway'
+        when m.provider <> all (g.providers) then 'no_provider'
+        when h.is_working then 'ok'
+        when not h.is_working then 'failing'
+        else 'untested'
+    end as health,
+    case when g.is_online and m.provider <> all (g.providers) then format(
+        'The gateway has no provider named %s (it has: %s). Correct the name, or set %s and '
+        'restart the gateway.',
+        m.provider, coalesce(nullif(array_to_string(g.providers, ', '), ''), 'none'),
+        case when m.provider in ('openai', 'anthropic') then upper(m.provider) || '_API_KEY'
+            else 'GATEWAY_PROVIDER_' || upper(m.provider) || '_URL' end)
+        else h.last_error
+    end as last_error,
+    case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
+        as last_error_at
 from devart.models m
 join devart.service_registry s on s.id = m.id
 left join devart.service_registry f on f.id = s.substitute_service_id
+left join devart.model_health h on h.id = m.id
+cross join (
+    select count(*) > 0 as is_online, array_remove(array_agg(distinct k.name), null) as providers
+    from devart.gateways w left join jsonb_object_keys(w.providers) as k (name) on true
+    where w.online_until > now()
+) g
 cross join lateral (
     select
         max(n.price) filter (where n.unit = 'input_token') as input_price,
@@ -23,56 +47,6 @@ cross join lateral (
         where c.service_id = m.id and c.effective_from <= clock_timestamp()
           and coalesce(c.effective_to > clock_timestamp(), true)) n
 ) p;
-
--- The catalog's entry for a model, also under its name without a date or -latest. Without a
--- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
-create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
-returns devart.model_catalog language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select c from devart.model_catalog c
-    where c.model in (
-            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
-      and (c.provider = p_provider
-           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
-    order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
-    limit 1
-$$;
-
--- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
--- and, if p_reset, the catalog's for the rest, in place of all that it had.
-create or replace function devart_private.set_model_prices(
-    p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_price record;
-begin
-    for v_price in
-        select * from unnest(
-            array['input_token', 'output_token', 'cached_input_token', 'cache_write_token',
-                  'cache_write_1h_token', 'web_search'],
-            p_given,
-            array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
-                  p_entry.cache_write_price, p_entry.cache_write_1h_price,
-                  p_entry.web_search_price * 1000],
-            p_entry.tier_prices) as u (unit, given, listed, tier)
-    loop
-        if v_price.given is not null then
-            perform devart.set_service_price(p_id, v_price.unit, v_price.given * 1e-6);
-        elsif p_reset and v_price.tier > v_price.listed then
-            perform devart.set_service_price(
-                p_id, v_price.unit, v_price.listed * 1e-6, null, p_entry.tier_tokens,
-                v_price.tier * 1e-6);
-        elsif p_reset and v_price.listed is not null then
-            perform devart.set_service_price(p_id, v_price.unit, v_price.listed * 1e-6);
-        elsif p_reset then
-            perform devart.end_service_price(p.id) from devart.service_prices p
-            where p.service_id = p_id and p.unit = v_price.unit and p.effective_to is null;
-        end if;
-    end loop;
-end
-$$;
 
 -- Errors: 22023 a price is negative, too small to store, or a million dollars or more.
 create or replace function devart_private.check_model_prices(p_prices numeric[])
@@ -103,7 +77,7 @@ declare
 begin
     if v_id is null and p_name is not null then
         perform devart_private.refuse_argument(
-            'fallback', format('names no model: %s. Add that model first', left(p_name, 200)),
+            'fallback', format('%s is not a model. Add that model first', left(p_name, 200)),
             'P0002');
     end if;
     return v_id;
@@ -114,7 +88,8 @@ $$;
 -- gateway for `name`; it calls `upstream` (default: the name) at `provider`. Prices are US dollars
 -- per million tokens. Provider, prices and max_output_tokens default to devart.model_catalog.
 -- budget_usd resets each `period` (default: never). `fallback` names the model that is called when
--- this one is over budget or its provider fails.
+-- this one is over budget or its provider fails. A name with * is a pattern, which serves every
+-- matching model of the catalog at that model's prices.
 -- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
 -- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
 create or replace function devart.add_model(
@@ -140,7 +115,7 @@ declare
 begin
     perform devart_private.require_admin('money');
     if add_model.name is null then
-        perform devart_private.refuse_argument('name', 'must be given');
+        perform devart_private.refuse_argument('name', 'is required');
     end if;
     perform devart_private.check_length('name', add_model.name, 200);
     perform devart_private.check_length('upstream', add_model.upstream, 200);
@@ -161,11 +136,16 @@ begin
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
-    v_entry := devart_private.catalog_entry(v_provider, v_upstream);
+    if strpos(v_upstream, '*') > 0 and v_upstream not in (add_model.name, coalesce(
+        v_old.upstream, '')) then
+        perform devart_private.refuse_argument(
+            'upstream', 'cannot be a pattern. Use the pattern as the name of the model');
+    end if;
+    v_entry := devart_private.catalog_defaults(v_provider, v_upstream);
     v_provider := coalesce(v_provider, v_entry.provider);
     if v_provider is null then
         perform devart_private.refuse_argument('provider', format(
-            'must be given: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
+            'is required: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
             '%s --provider PROVIDER --input-price USD --output-price USD',
             v_upstream, add_model.name));
     end if;
@@ -178,22 +158,25 @@ begin
     if v_changes <> '{}' then
         perform devart.update_service(v_id, v_changes);
     end if;
-    insert into devart.models as m (id, provider, upstream, max_output_tokens)
+    insert into devart.models as m (id, provider, upstream, max_output_tokens, enforces_max_output)
     values (v_id, v_provider, v_upstream, coalesce(
         add_model.max_output_tokens,
-        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end))
+        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end),
+        add_model.max_output_tokens is not null or not v_is_new and v_old.enforces_max_output)
     on conflict (id) do update
         set provider = excluded.provider, upstream = excluded.upstream,
-            max_output_tokens = excluded.max_output_tokens;
+            max_output_tokens = excluded.max_output_tokens,
+            enforces_max_output = excluded.enforces_max_output;
+    delete from devart.model_health h where h.id = v_id and v_is_new;
     perform devart_private.set_model_prices(v_id, v_given, v_entry, v_is_new);
     if not devart_private.has_prices(v_id, '{"input_token": 1, "output_token": 1}') then
         perform devart_private.refuse_argument('input_price', format(
-            'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
+            'and output_price are required: the catalog has no price for %s at %s. Run: devart '
             'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
             '(dollars per million tokens; 0 for a local model)%4$s',
             v_upstream, v_provider, add_model.name,
             '. Or did you mean --provider '
-                || (devart_private.catalog_entry(null, v_upstream)).provider || '?'));
+                || (devart_private.catalog_defaults(null, v_upstream)).provider || '?'));
     end if;
     return v_id;
 end
@@ -215,7 +198,7 @@ begin
     delete from devart.models m where m.id = remove_model.model_id;
     if not found then
         perform devart_private.refuse_argument(
-            'model_id', format('names no model: %s', remove_model.model_id), 'P0002');
+            'model_id', format('%s is not the id of a model', remove_model.model_id), 'P0002');
     end if;
     perform devart.update_service(u.id, '{"substitute_service_id": null}')
     from unnest(v_served) as u (id);

@@ -65,21 +65,43 @@ begin
 end
 $$;
 
--- The models that are not disabled, as an array; null if the caller's key is not valid.
+-- The model with this name, or else the longest pattern that matches it.
+create or replace function devart_private.model_id_for(p_name text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        (select m.id from devart.service_registry s join devart.models m on m.id = s.id
+         where s.name = p_name),
+        (select m.id from devart.service_registry s join devart.models m on m.id = s.id
+         where strpos(s.name, '*') > 0 and devart_private.matches_model_pattern(p_name, s.name)
+         order by char_length(s.name) desc, s.name limit 1));
+end
+$$;
+
+-- The models that are not disabled, with the catalog's matches of each pattern, as an array; or
+-- only the one that serves p_name. Null if the caller's key is not valid.
+drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
-    p_task_id uuid, p_key_id text, p_secret bytea
+    p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )
 returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 begin
     if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
         return null;
     end if;
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
-            'name', s.name, 'provider', m.provider, 'upstream', m.upstream,
-            'created_at', m.created_at) order by s.name), '[]')
+            'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
+            'upstream', case when strpos(m.upstream, '*') > 0 then n.name else m.upstream end
+        ) order by n.name), '[]')
         from devart.models m join devart.service_registry s on s.id = m.id
-        where s.status <> 'DISABLED');
+        cross join lateral (
+            select coalesce(p_name, s.name) as name
+            union all
+            select c.model from devart_private.catalog_matches(m.provider, m.upstream) c
+            where p_name is null and strpos(m.upstream, '*') > 0) n
+        where s.status <> 'DISABLED' and devart_private.model_id_for(n.name) = m.id);
 end
 $$;

@@ -62,7 +62,7 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id) as o (id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.service_id) as o (id)
     where c.id = model_call_bodies.call_id
       and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
            or devart.is_my_task(c.task_id));

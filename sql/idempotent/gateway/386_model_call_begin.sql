@@ -15,7 +15,7 @@ set search_path = pg_catalog, pg_temp as $$
     where not exists (
         select from devart.model_calls c
         where c.task_id = p_task_id and c.attempt = failed.attempt
-          and c.outcome not in ('succeeded', 'disconnected')
+          and c.outcome not in ('succeeded', 'disconnected') and c.request_digest is not null
           and coalesce(c.status_code not in (400, 413, 422), true)
           and not exists (
               select from devart.model_calls again
@@ -26,27 +26,37 @@ $$;
 
 -- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
 -- received, unless the task has ended since, or failed in a way that a response may have caused.
--- Null if there is none.
-create or replace function devart_private.replay_model_call(p_call devart.model_calls)
+-- It also gets a response of its own attempt that the client did not receive: the client left, or
+-- says that it is retrying (p_is_retry) although no such request has failed. Null if there is none.
+drop function if exists devart_private.replay_model_call(devart.model_calls);
+create or replace function devart_private.replay_model_call(
+    p_call devart.model_calls, p_is_retry boolean
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_suspect int := devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count);
+    v_is_unseen boolean := p_is_retry and not exists (
+        select from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+          and c.request_digest = p_call.request_digest
+          and c.outcome not in ('running', 'succeeded'));
     v_original record;
     v_id uuid;
 begin
-    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response
+    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response,
+        b.stream
     into v_original
     from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
     where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-      and c.attempt > v_suspect and c.attempt < p_call.attempt
+      and c.attempt > v_suspect and (c.attempt < p_call.attempt or c.client_left or v_is_unseen)
       and c.retry_count <= p_call.retry_count
       and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
       and not exists (
           select from devart.model_calls r
           where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
       and devart_private.is_same_life(p_call.task_id, c.created_at)
-    order by c.id limit 1;
+    order by case when c.attempt < p_call.attempt or c.client_left then c.id end, c.id desc limit 1;
     if not found then
         return null;
     elsif v_original.outcome = 'running' then
@@ -64,7 +74,8 @@ begin
     returning c.id into v_id;
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_original.response);
+        'response', v_original.response,
+        'stream', case when p_call.streamed then v_original.stream end);
 end
 $$;
 
@@ -106,16 +117,24 @@ $$;
 create or replace function devart_private.record_unsent_call(
     p_call devart.model_calls, p_outcome devart.model_call_outcome, p_error text
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := devart.uuid_v7();
+begin
     insert into devart.model_calls (
-        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, outcome, cost_usd, error
     ) values (
-        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
-        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
+        v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
+        p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error
-    )
+    );
+    -- Those of tasks decide about replays.
+    if p_call.task_id is null then
+        perform devart_private.bound_refused_calls(v_id, p_call.agent_id);
+    end if;
+end
 $$;
 
 -- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
@@ -166,27 +185,41 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
+-- p_options: tiers (the service tiers that it asks for), is_retry, and test_of (the model whose
+-- test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
---   replay             call_id, model, response
+--                      (null: leave the request as it is)
+--   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait
---   wait_for_response  an earlier attempt's identical call is still running: ask again soon
+--   wait_for_response  an identical call is still running: ask again soon
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
+drop function if exists devart_private.begin_model_call(
+    uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
+    boolean, float8);
 create or replace function devart_private.begin_model_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
     p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,
-    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8
+    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8,
+    p_options jsonb default '{}'
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
+    -- The longest reply that is assumed of a model whose limit is unknown.
+    v_assumed_output constant int := 128000;
+    v_is_retry constant boolean := p_options @> '{"is_retry": true}';
+    v_test_of constant uuid := p_options ->> 'test_of';
     v_least int;
+    v_most int;
+    v_name text;
+    v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
-    v_model record;
+    v_model devart.models;
     v_kind jsonb;
     v_fallbacks uuid[];
     v_answer jsonb;
@@ -194,7 +227,11 @@ declare
     v_has_unusable_fallback boolean := false;
 begin
     if v_caller.agent_id is null then
-        return '{"verdict": "refused", "code": "unauthenticated"}';
+        perform from devart.model_health h
+        where h.id = v_test_of and h.test_started_at is not null and h.test_result is null;
+        if not found or p_task_id is not null then
+            return '{"verdict": "refused", "code": "unauthenticated"}';
+        end if;
     end if;
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
@@ -204,16 +241,17 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
-    if v_call.attempt > 1 and p_failed = '{}' then
-        v_answer := devart_private.replay_model_call(v_call);
+    if p_task_id is not null and p_failed = '{}' and (v_call.attempt > 1 or v_is_retry or exists (
+        select from devart.model_calls c where c.task_id = p_task_id and c.client_left)) then
+        v_answer := devart_private.replay_model_call(v_call, v_is_retry);
         if v_answer is not null then
             return v_answer;
         end if;
     end if;
 
-    select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
-    from devart.service_registry s join devart.models m on m.id = s.id where s.name = p_model;
-    if not found then
+    v_model := devart_private.model_serving(
+        coalesce(v_test_of, devart_private.model_id_for(p_model)), p_model);
+    if v_model.id is null then
         return '{"verdict": "refused", "code": "model_not_found"}';
     end if;
     v_call.service_id := v_model.id;
@@ -227,12 +265,28 @@ begin
         if (p_kinds -> v_model.provider) is distinct from v_kind then
             v_has_unusable_fallback := true;
         elsif v_model.id <> all (p_failed) then
+            select s.name into v_name from devart.service_registry s where s.id = v_model.id;
+            v_is_pattern := strpos(v_name, '*') > 0;
+            v_most := least(p_most_output, v_model.max_output_tokens);
+            if p_most_output is null and not v_model.enforces_max_output then
+                -- No cap is needed if the budget affords the longest reply, and the API allows it.
+                if p_route <> 'messages' then
+                    v_answer := devart_private.hold_model_call(
+                        v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
+                        p_input_tokens, coalesce(v_most, v_assumed_output),
+                        coalesce(v_most, v_assumed_output), p_choices, p_hold_seconds
+                    ) - 'output_cap';
+                    exit when (v_answer ->> 'admitted')::boolean;
+                end if;
+                -- A modest cap. An unknown model may have a small context.
+                v_most := least(v_most, greatest(
+                    p_least_output, case when v_most is null then 4096 else 16384 end));
+            end if;
             v_least := greatest(p_least_output, case when p_may_wait then v_ample_output end);
             loop
-                v_answer := devart_private.reserve_model_call(
-                    v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
-                    p_input_unit, p_input_tokens, v_least,
-                    least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+                v_answer := devart_private.hold_model_call(
+                    v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least, v_most, p_choices, p_hold_seconds);
                 exit when (v_answer ->> 'admitted')::boolean or v_least = p_least_output;
                 if v_answer ->> 'code' = 'budget_exceeded'
                     and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
@@ -248,15 +302,13 @@ begin
         end if;
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
-        if v_fallbacks = '{}' or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown')
-            and p_failed = '{}' then
+        if v_fallbacks = '{}' or v_test_of is not null
+            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}' then
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
         end if;
-        select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
-        from devart.service_registry s join devart.models m on m.id = s.id
-        where s.id = v_fallbacks[1];
+        v_model := devart_private.model_serving(v_fallbacks[1], p_model);
     end loop;
 
     insert into devart.model_calls (
@@ -264,11 +316,11 @@ begin
         streamed, request_digest, output_cap
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
-        v_call.agent_id, v_model.id, p_model, v_model.name, p_route, p_streamed, p_digest,
+        v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int
     );
     return v_answer || jsonb_build_object(
-        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_model.name,
+        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
         'provider', v_model.provider, 'upstream', v_model.upstream);
 end
 $$;

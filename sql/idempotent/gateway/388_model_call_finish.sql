@@ -23,6 +23,13 @@ begin
 end
 $$;
 
+-- Records that a task's client has disconnected from a call, which continues for its retry.
+create or replace function devart_private.note_client_left(p_call_id uuid)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart.model_calls c set client_left = true where c.id = p_call_id
+$$;
+
 -- Alerts once for each model and unit that has no price.
 create or replace function devart_private.alert_unpriced(p_call devart.model_calls, p_units jsonb)
 returns void language plpgsql
@@ -58,19 +65,21 @@ begin
     for no key update;
     if found then
         perform devart_private.watch_deferrals(
-            devart_private.put_service_off(p_service_id, v_until, 'the provider answered 429'));
+            devart_private.put_service_off(p_service_id, v_until, 'the provider responded with 429'));
     end if;
 end
 $$;
 
 -- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
 -- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms and defer_seconds. Returns
--- the cost in US dollars. Calling it again changes nothing; a call that was presumed spent is
--- corrected.
+-- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds, tiers and
+-- billed_usd. Returns the cost in US dollars. Calling it again changes nothing; a call that was
+-- presumed spent is corrected.
+drop function if exists devart_private.finish_model_call(
+    uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
     p_id uuid, p_usage jsonb, p_result jsonb, p_member_digests uuid[], p_members text[],
-    p_message_digests uuid[], p_messages text[], p_response text
+    p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
 )
 returns numeric language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -90,13 +99,17 @@ begin
     -- Before the settlement, which locks budgets that other calls wait for.
     if devart_private.setting('record_model_bodies') = 'true' then
         v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id);
+        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.service_id);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
         insert into devart_private.model_bodies (
-            call_id, day, members, messages, known_messages, response)
+            call_id, day, members, messages, known_messages, response, stream)
         values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
-                p_message_digests[cardinality(p_message_digests)], v_known, p_response);
+                p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
+    end if;
+    if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
+        p_usage := devart_private.reprice_model_call(
+            v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
     end if;
 
     if p_usage is null and exists (
@@ -116,7 +129,8 @@ begin
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
     update devart.model_calls c
-    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome, usage = p_usage,
+    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
+        usage = p_usage - 'billed_usd',
         reasoning_tokens = (p_result ->> 'reasoning_tokens')::bigint, cost_usd = v_call.cost_usd,
         estimated = (p_result ->> 'estimated')::boolean,
         partly_priced = coalesce(v_settled ? 'unpriced', false),
@@ -124,7 +138,9 @@ begin
         status_code = (p_result ->> 'status_code')::int, error = p_result ->> 'error',
         first_byte_ms = (p_result ->> 'first_byte_ms')::int,
         duration_ms = (p_result ->> 'duration_ms')::int
-    where c.id = p_id;
+    where c.id = p_id
+    returning c.* into v_call;
+    perform devart_private.note_model_health(v_call);
     return v_call.cost_usd;
 end
 $$;

@@ -165,6 +165,12 @@ create policy models_read on devart.models for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_catalog_read on devart.model_catalog for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy model_health_read on devart.model_health for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy gateways_read on devart.gateways for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy gateways_read_by_agents on devart.gateways for select to devart_agent
+    using ((select devart.my_agent_id()) is not null);
 create policy model_calls_read on devart.model_calls for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_calls_read_own on devart.model_calls for select to devart_agent

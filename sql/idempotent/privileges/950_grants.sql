@@ -336,7 +336,9 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
-grant select on devart.model_calls to authenticated, devart_agent;
+grant select on devart.model_health to authenticated;
+grant execute on function devart.test_model, devart.update_model_prices to authenticated;
+grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
@@ -348,6 +350,8 @@ revoke all on all functions in schema devart, devart_private from devart_gateway
 revoke all on schema devart, devart_private from devart_gateway;
 grant usage on schema devart_private to devart_gateway;
 grant execute on function
+    devart_private.report_gateway, devart_private.finish_model_test,
+    devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])

@@ -1,0 +1,166 @@
+-- Holding and settling calls whose prices are not their service's: those of a pattern, those in a
+-- service tier, and those whose provider states the cost. Prices have the form of price_json.
+
+-- The prices of a call to p_upstream. For a pattern these are the catalog's, and any overrides.
+create or replace function devart_private.model_call_prices(p_model_id uuid, p_upstream text)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select jsonb_object_agg(
+            l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+        from devart_private.listed_prices(devart_private.catalog_entry(m.provider, p_upstream)) l
+        where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
+        select jsonb_object_agg(p.unit, devart_private.price_json(
+            p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
+        from devart_private.current_prices(m.id) p
+        where (p_upstream <> m.upstream
+               and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true), '{}')
+    from devart.models m where m.id = p_model_id
+$$;
+
+-- A model as it serves the name p_asked: a pattern with the upstream name and the output limit of
+-- its match. All nulls if the pattern does not match, or has no price for the name.
+create or replace function devart_private.model_serving(p_model_id uuid, p_asked text)
+returns devart.models language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_model devart.models;
+begin
+    select m.* into v_model from devart.models m where m.id = p_model_id;
+    if strpos(v_model.upstream, '*') > 0 then
+        if strpos(p_asked, '*') > 0
+            or not devart_private.matches_model_pattern(p_asked, v_model.upstream)
+            or not devart_private.model_call_prices(p_model_id, p_asked)
+                ?& '{input_token,output_token}' then
+            return null;
+        end if;
+        v_model.upstream := p_asked;
+        v_model.max_output_tokens := least(
+            v_model.max_output_tokens,
+            (devart_private.catalog_entry(v_model.provider, p_asked)).max_output_tokens);
+    end if;
+    return v_model;
+end
+$$;
+
+-- The prices in these service tiers, and the tiers that the catalog has no factors for. An admin's
+-- price for priority_request takes the place of the factors of the faster tiers.
+create or replace function devart_private.prices_in_tiers(
+    p_model devart.models, p_tiers jsonb, inout prices jsonb, out unknown_tiers text[]
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_known jsonb := coalesce(
+        (devart_private.catalog_entry(p_model.provider, p_model.upstream)).service_tiers,
+        (devart_private.catalog_entry(null, p_model.upstream)).service_tiers);
+    v_tier text;
+begin
+    for v_tier in select jsonb_array_elements_text(p_tiers) loop
+        if v_known -> v_tier is null
+            or prices ? 'priority_request' and v_tier not in ('flex', 'us') then
+            unknown_tiers := unknown_tiers || v_tier;
+            continue;
+        end if;
+        select jsonb_object_agg(p.key, devart_private.price_json(
+            round(coalesce(p.value -> 'usd', p.value)::numeric * f.factor, 15),
+            (p.value -> 'above_units')::numeric,
+            round((p.value -> 'usd_above')::numeric * f.factor, 15), p.value ? 'total_input'))
+        into prices
+        from jsonb_each(prices) p, lateral (
+            select coalesce((v_known -> v_tier -> case
+                when p.key = 'output_token' then 1
+                when p.key = 'cached_input_token' then 2
+                when p.key like '%token' then 0 end)::numeric, 1) as factor) f;
+    end loop;
+end
+$$;
+
+-- The price of a token in a call with so much input.
+create or replace function devart_private.token_price(p_prices jsonb, p_unit text, p_input bigint)
+returns numeric language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (case when p_input > (p.price -> 'above_units')::numeric then p.price -> 'usd_above'
+        else coalesce(p.price -> 'usd', p.price) end)::numeric
+    from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
+$$;
+
+-- reserve_model_call at the call's own prices. That function knows only the service's, so it is
+-- given the numbers of tokens that cost the same at those. A discount is not counted on, since the
+-- provider may not grant it.
+create or replace function devart_private.hold_model_call(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
+    p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_input_factor numeric := 1;
+    v_output_factor numeric := 1;
+    v_of_service jsonb;
+    v_prices jsonb;
+    v_in_tiers jsonb;
+    v_answer jsonb;
+    v_cap int;
+begin
+    if p_is_pattern or p_tiers <> '[]' then
+        v_of_service := devart_private.model_call_prices(p_model.id, null);
+        v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
+        v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
+        v_input_factor := coalesce(
+            devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+            / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
+        v_output_factor := greatest(1e-9, coalesce(
+            devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)
+            / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
+            1));
+    end if;
+    v_answer := devart_private.reserve_model_call(
+        p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
+        p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
+        least(ceil(p_least * v_output_factor), 2147483647)::int,
+        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds);
+    if v_prices is null or not (v_answer ->> 'admitted')::boolean then
+        return v_answer;
+    end if;
+    v_cap := least(p_most, floor((v_answer ->> 'output_cap')::int / v_output_factor));
+    update devart.holds h
+    set prices = v_prices, usage = jsonb_build_object(
+        p_input_unit, p_input_tokens, 'output_token', v_cap::bigint * p_choices)
+    where h.id = (v_answer ->> 'call_id')::uuid;
+    return v_answer || jsonb_build_object('output_cap', nullif(v_cap, 0));
+end
+$$;
+
+-- Pins the prices that the provider has applied on a call's hold, and returns the usage to settle.
+-- A stated cost is the unit billed_usd, beside which all others are free. A surcharge that the
+-- catalog does not know is a unit too, so that the call is marked unless an admin has priced it.
+create or replace function devart_private.reprice_model_call(
+    p_call devart.model_calls, p_usage jsonb, p_tiers jsonb, p_billed_usd numeric
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_prices jsonb;
+    v_unknown text[];
+begin
+    if p_billed_usd is not null then
+        select jsonb_object_agg(u.unit, 0) || '{"billed_usd": 1}' into v_prices
+        from jsonb_object_keys(p_usage) as u (unit);
+        p_usage := p_usage || jsonb_build_object('billed_usd', p_billed_usd);
+    else
+        select t.prices, t.unknown_tiers into v_prices, v_unknown
+        from devart.holds h, devart_private.prices_in_tiers(
+            devart_private.model_serving(p_call.service_id, p_call.model_asked), p_tiers,
+            h.prices) t
+        where h.id = p_call.id;
+        p_usage := p_usage || coalesce((
+            select jsonb_object_agg(
+                case u.tier when 'us' then 'regional_request' else 'priority_request' end, 1)
+            from unnest(v_unknown) as u (tier) where u.tier <> 'flex'), '{}');
+    end if;
+    update devart.holds h set prices = v_prices where h.id = p_call.id;
+    return p_usage;
+end
+$$;

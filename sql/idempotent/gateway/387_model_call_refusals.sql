@@ -1,0 +1,41 @@
+-- The record of calls that devart refuses, bounded so that a client in a loop cannot fill the disk.
+
+-- Notes a refused call, and deletes all but the agent's latest 100.
+create or replace function devart_private.bound_refused_calls(p_call_id uuid, p_agent_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.refused_calls values (p_call_id, p_agent_id);
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id = any (array(
+            select r.call_id from devart_private.refused_calls r
+            where r.agent_id = p_agent_id order by r.call_id desc offset 100))
+        for update skip locked));
+$$;
+
+-- Records a refusal that begin_model_call has not, as its client got it. The first three arguments
+-- are those of gateway_caller; nothing is recorded for an invalid key.
+create or replace function devart_private.record_refused_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
+    p_status_code int, p_error text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_id uuid := devart.uuid_v7();
+begin
+    if v_caller.agent_id is null then
+        return;
+    end if;
+    insert into devart.model_calls (
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, cost_usd, status_code, error
+    ) values (
+        v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
+        devart_private.model_id_for(p_model), p_model, p_model, p_route, p_streamed, 'refused', 0,
+        p_status_code, left(p_error, 1000)
+    );
+    perform devart_private.bound_refused_calls(v_id, v_caller.agent_id);
+end
+$$;
