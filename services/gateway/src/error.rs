@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::refusal::Refusal;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 
 const OVER_BUDGET: &str = "over_budget";
 
@@ -166,7 +166,7 @@ impl GatewayError {
     }
 
     /// The body, in the route's format.
-    pub fn body(&self, route: Route) -> Value {
+    pub fn body(&self, route: Endpoint) -> Value {
         let message = &self.message;
         if route.is_anthropic() {
             let kind = match self.status.as_u16() {
@@ -182,7 +182,7 @@ impl GatewayError {
             return json!({"type": "error", "error": {"type": kind, "message": message}});
         }
         let (kind, code) = match (self.code, self.status.as_u16()) {
-            (OVER_BUDGET, _) if route == Route::Responses => {
+            (OVER_BUDGET, _) if route == Endpoint::Responses => {
                 ("insufficient_quota", "insufficient_quota")
             }
             (OVER_BUDGET, _) => ("insufficient_quota", OVER_BUDGET),
@@ -194,10 +194,10 @@ impl GatewayError {
     }
 
     /// The response, in the route's format.
-    pub fn respond(mut self, route: Route) -> Response {
+    pub fn respond(mut self, route: Endpoint) -> Response {
         metrics::counter!("devart_gateway_errors_total", "code" => self.code).increment(1);
         // Clients of this route retry a 402, but not this.
-        if self.code == OVER_BUDGET && route == Route::Responses {
+        if self.code == OVER_BUDGET && route == Endpoint::Responses {
             self.status = StatusCode::TOO_MANY_REQUESTS;
         }
         let mut response = (self.status, Json(self.body(route))).into_response();

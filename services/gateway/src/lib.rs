@@ -21,7 +21,7 @@ pub mod providers;
 mod refusal;
 mod relay;
 mod request;
-mod route;
+mod endpoint;
 mod routes;
 mod settlement;
 mod sse;

@@ -4,17 +4,17 @@ use metrics::{counter, histogram};
 use rust_decimal::Decimal;
 
 use crate::ending::Ending;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 
 /// Counts a call that ended in this way.
-pub fn count(model: &str, route: Route, outcome: &'static str) {
+pub fn count(model: &str, route: Endpoint, outcome: &'static str) {
     let (model, route) = (model.to_owned(), route.name());
     counter!("devart_gateway_calls_total", "model" => model, "route" => route, "outcome" => outcome)
         .increment(1);
 }
 
 /// Counts a call that was sent to its provider.
-pub fn sent(model: &str, route: Route, ending: &Ending, cost_usd: Option<Decimal>) {
+pub fn sent(model: &str, route: Endpoint, ending: &Ending, cost_usd: Option<Decimal>) {
     count(model, route, ending.outcome);
     let model = || model.to_owned();
     for (unit, quantity) in ending.usage.iter().flat_map(|usage| &usage.units) {

@@ -14,7 +14,7 @@ use secrecy::{ExposeSecret, SecretString};
 use serde_json::Value;
 
 use crate::config::Config;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 
 const PREFIX: &str = "GATEWAY_PROVIDER_";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -165,7 +165,7 @@ impl Provider {
     /// Sends a request with this provider's key in place of the client's.
     pub async fn post(
         &self,
-        route: Route,
+        route: Endpoint,
         query: Option<&str>,
         mut headers: HeaderMap,
         body: Vec<u8>,

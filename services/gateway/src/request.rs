@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::chain::{self, Chain};
 use crate::error::GatewayError;
 use crate::estimate;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 
 /// A call is refused if it cannot afford this many output tokens.
 const LEAST_OUTPUT: u32 = 1024;
@@ -39,7 +39,7 @@ const STABLE: [&str; 3] = ["tools", "system", "instructions"];
 /// A parsed request.
 #[derive(Debug)]
 pub struct ModelRequest {
-    pub route: Route,
+    pub route: Endpoint,
     pub model: String,
     pub streamed: bool,
     /// Whether the client itself asked for usage in a chat stream.
@@ -57,7 +57,7 @@ pub struct ModelRequest {
 }
 
 impl ModelRequest {
-    pub fn parse(route: Route, body: Vec<u8>) -> Result<Self, GatewayError> {
+    pub fn parse(route: Endpoint, body: Vec<u8>) -> Result<Self, GatewayError> {
         let not_json = |problem: &dyn std::fmt::Display| {
             GatewayError::invalid_request(format!("The body is not a JSON object: {problem}"))
         };
@@ -94,7 +94,7 @@ impl ModelRequest {
     }
 
     fn read_output(&mut self) -> Result<(), GatewayError> {
-        if self.route == Route::Responses && self.value("background") == true {
+        if self.route == Endpoint::Responses && self.value("background") == true {
             return Err(GatewayError::invalid_request(
                 "`background` is not supported: the gateway could not meter the response.",
             ));
@@ -105,7 +105,7 @@ impl ModelRequest {
         for name in self.route.cap_members() {
             self.cap = self.cap.into_iter().chain(self.count(name)?).min();
         }
-        if self.route == Route::Chat {
+        if self.route == Endpoint::Chat {
             self.choices = self.count("n")?.unwrap_or(1);
         }
         // Anthropic refuses a cap that is not above the thinking budget.
@@ -150,12 +150,12 @@ impl ModelRequest {
         if let Some(cap) = cap {
             dropped = self.route.cap_members();
             let name = match self.route {
-                Route::Chat if !is_openai || !self.value("max_tokens").is_null() => "max_tokens",
+                Endpoint::Chat if !is_openai || !self.value("max_tokens").is_null() => "max_tokens",
                 _ => dropped.first().copied().unwrap_or("max_tokens"),
             };
             changed.push((name, cap.into()));
         }
-        if self.route == Route::Chat && self.streamed {
+        if self.route == Endpoint::Chat && self.streamed {
             let mut options = self.value("stream_options").as_object().cloned();
             let options = options.get_or_insert_default();
             options.insert("include_usage".to_owned(), true.into());
@@ -245,7 +245,7 @@ mod tests {
     use super::*;
 
     fn chat(body: &str) -> ModelRequest {
-        ModelRequest::parse(Route::Chat, body.into()).expect("valid")
+        ModelRequest::parse(Endpoint::Chat, body.into()).expect("valid")
     }
 
     fn sent(body: &str, is_openai: bool) -> String {

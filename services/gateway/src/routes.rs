@@ -20,7 +20,7 @@ use crate::incoming::Call;
 use crate::providers;
 use crate::relay::Whole;
 use crate::request::ModelRequest;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 use crate::state::Gateway;
 use crate::store::Model;
 
@@ -39,7 +39,7 @@ const PREFIXES: [&str; 3] = ["/v1", "/v1/v1", ""];
 pub fn router(gateway: Arc<Gateway>) -> Router {
     let mut router = Router::new();
     for prefix in PREFIXES {
-        for route in Route::ALL {
+        for route in Endpoint::ALL {
             let handler = async move |State(gateway), request| {
                 let served = serve(gateway, route, request).await;
                 served.unwrap_or_else(|error| error.respond(route))
@@ -56,7 +56,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
 
 async fn serve(
     gateway: Arc<Gateway>,
-    route: Route,
+    route: Endpoint,
     request: Request,
 ) -> Result<Response, GatewayError> {
     let (head, body) = request.into_parts();
@@ -69,7 +69,7 @@ async fn serve(
         query: head.uri.query().map(str::to_owned),
         headers: passed_on(&head.headers),
     };
-    if route == Route::CountTokens {
+    if route == Endpoint::CountTokens {
         return count_tokens(&gateway, call).await;
     }
     let (client, response) = oneshot::channel();
@@ -160,7 +160,7 @@ async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) ->
 }
 
 async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response {
-    let paths = Route::ALL.map(|route| format!("/v1{}", route.path()));
+    let paths = Endpoint::ALL.map(|route| format!("/v1{}", route.path()));
     let message = format!(
         "The gateway does not serve {method} {}. It serves POST {}, and GET /v1/models.",
         uri.path(),
@@ -172,13 +172,13 @@ async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response
 /// For a client that finds no free connection.
 pub fn too_many_connections() -> Response {
     let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "Too many connections.");
-    GatewayError::transient(status, "too_many_connections", message).respond(Route::Chat)
+    GatewayError::transient(status, "too_many_connections", message).respond(Endpoint::Chat)
 }
 
 /// A route whose error format the client reads, where the path does not tell.
-fn format_of(headers: &HeaderMap) -> Route {
+fn format_of(headers: &HeaderMap) -> Endpoint {
     match headers.contains_key("anthropic-version") {
-        true => Route::Messages,
-        false => Route::Chat,
+        true => Endpoint::Messages,
+        false => Endpoint::Chat,
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 
 pub const INPUT: &str = "input_token";
 pub const OUTPUT: &str = "output_token";
@@ -27,12 +27,12 @@ pub struct Usage {
 
 impl Usage {
     /// What a non-streamed response reports; `None` if it reports no tokens.
-    pub fn reported(route: Route, response: &Value) -> Option<Self> {
+    pub fn reported(route: Endpoint, response: &Value) -> Option<Self> {
         let (mut usage, reported) = (Self::default(), &response["usage"]);
         match route {
-            Route::Chat | Route::Embeddings => usage.add_openai(reported, "prompt", "completion"),
-            Route::Responses => usage.add_openai(reported, "input", "output"),
-            Route::Messages | Route::CountTokens => usage.add_anthropic(reported),
+            Endpoint::Chat | Endpoint::Embeddings => usage.add_openai(reported, "prompt", "completion"),
+            Endpoint::Responses => usage.add_openai(reported, "input", "output"),
+            Endpoint::Messages | Endpoint::CountTokens => usage.add_anthropic(reported),
         }
         if usage.units.is_empty() {
             return None;
@@ -109,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    fn units(route: Route, response: Value) -> Value {
+    fn units(route: Endpoint, response: Value) -> Value {
         json!(Usage::reported(route, &response).map(|it| it.units))
     }
 
@@ -122,7 +122,7 @@ mod tests {
         });
         let response = json!({"usage": usage, "output": [{"type": "web_search_call"}]});
         assert_eq!(
-            units(Route::Responses, response),
+            units(Endpoint::Responses, response),
             json!({
                 "input_token": 25, "cached_input_token": 60, "cache_write_token": 15,
                 "output_token": 30, "web_search": 1,
@@ -141,7 +141,7 @@ mod tests {
             ],
         });
         assert_eq!(
-            units(Route::Messages, json!({"usage": usage})),
+            units(Endpoint::Messages, json!({"usage": usage})),
             json!({
                 "input_token": 1010, "cached_input_token": 60, "cache_write_token": 18,
                 "cache_write_1h_token": 12, "output_token": 105,
@@ -152,7 +152,7 @@ mod tests {
     #[test]
     fn usage_of_nothing_is_no_report() {
         let zeros = json!({"usage": {"prompt_tokens": 0, "completion_tokens": 0}});
-        assert_eq!(units(Route::Chat, zeros), Value::Null);
-        assert_eq!(units(Route::Chat, json!([])), Value::Null);
+        assert_eq!(units(Endpoint::Chat, zeros), Value::Null);
+        assert_eq!(units(Endpoint::Chat, json!([])), Value::Null);
     }
 }

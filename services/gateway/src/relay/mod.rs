@@ -17,7 +17,7 @@ use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
 use crate::providers::{self, Provider};
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 use crate::settlement::Held;
 use crate::{estimate, wire};
 pub use stream::Stream;
@@ -207,7 +207,7 @@ impl Whole {
 
     /// Without the provider's key; and in the route's error format if it is not JSON, as a proxy's
     /// error page is not.
-    pub fn sanitized(mut self, route: Route, provider: &Provider) -> Self {
+    pub fn sanitized(mut self, route: Endpoint, provider: &Provider) -> Self {
         self.body = provider.redact(&self.body);
         if !wire::parse(&self.body).is_object() {
             let excerpt: String = self.body.chars().take(200).collect();

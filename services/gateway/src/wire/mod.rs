@@ -8,7 +8,7 @@ mod responses;
 use serde_json::{Map, Value};
 
 use crate::estimate;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 use crate::usage::items;
 
 type Object = Map<String, Value>;
@@ -83,11 +83,11 @@ pub struct Reply {
 }
 
 impl Reply {
-    pub fn new(route: Route) -> Self {
+    pub fn new(route: Endpoint) -> Self {
         let assembler: Box<dyn Assembler> = match route {
-            Route::Chat | Route::Embeddings => Box::<chat::Completion>::default(),
-            Route::Responses => Box::<responses::Response>::default(),
-            Route::Messages | Route::CountTokens => Box::<messages::Message>::default(),
+            Endpoint::Chat | Endpoint::Embeddings => Box::<chat::Completion>::default(),
+            Endpoint::Responses => Box::<responses::Response>::default(),
+            Endpoint::Messages | Endpoint::CountTokens => Box::<messages::Message>::default(),
         };
         Self {
             assembler,
@@ -128,12 +128,12 @@ pub fn parse(json: &str) -> Value {
 }
 
 /// A stored response as a stream of events.
-pub fn as_stream(route: Route, response: &str, wants_usage: bool) -> String {
+pub fn as_stream(route: Endpoint, response: &str, wants_usage: bool) -> String {
     let parsed: Object = serde_json::from_str(response).unwrap_or_default();
     match route {
-        Route::Chat | Route::Embeddings => chat::as_stream(parsed, wants_usage),
-        Route::Responses => responses::as_stream(parsed),
-        Route::Messages | Route::CountTokens => messages::as_stream(parsed, response),
+        Endpoint::Chat | Endpoint::Embeddings => chat::as_stream(parsed, wants_usage),
+        Endpoint::Responses => responses::as_stream(parsed),
+        Endpoint::Messages | Endpoint::CountTokens => messages::as_stream(parsed, response),
     }
 }
 
@@ -216,7 +216,7 @@ mod tests {
     use crate::sse;
 
     /// Streams a response and assembles it again.
-    fn round_trip(route: Route, response: &str) -> String {
+    fn round_trip(route: Endpoint, response: &str) -> String {
         let mut reply = Reply::new(route);
         let stream = as_stream(route, response, true);
         let events = stream.split_inclusive("\n\n");
@@ -249,9 +249,9 @@ mod tests {
             {"type": "function_call", "id": "f", "name": "f", "arguments": "{}"},
         ]});
         for (route, response) in [
-            (Route::Chat, chat),
-            (Route::Messages, messages),
-            (Route::Responses, responses),
+            (Endpoint::Chat, chat),
+            (Endpoint::Messages, messages),
+            (Endpoint::Responses, responses),
         ] {
             let again = round_trip(route, &response.to_string());
             assert_eq!(again.parse::<Value>().expect("JSON"), response);
@@ -261,12 +261,12 @@ mod tests {
     #[test]
     fn a_tools_input_keeps_the_order_of_its_members() {
         let response = r#"{"content":[{"type":"tool_use","input":{"z":1,"a":2}}]}"#;
-        assert!(round_trip(Route::Messages, response).contains(r#"{"z":1,"a":2}"#));
+        assert!(round_trip(Endpoint::Messages, response).contains(r#"{"z":1,"a":2}"#));
     }
 
     #[test]
     fn interleaved_tool_calls_are_joined_by_their_index() {
-        let mut reply = Reply::new(Route::Chat);
+        let mut reply = Reply::new(Endpoint::Chat);
         for (index, part) in [(0, "{\"a"), (1, "{}"), (0, "\":1}")] {
             let call = json!({"index": index, "function": {"name": "f", "arguments": part}});
             let chunk = json!({"choices": [{"index": 0, "delta": {"tool_calls": [call]}}]});

@@ -1,8 +1,8 @@
-//! The routes that are passed to a provider.
+//! The API endpoints that are passed to a provider.
 
-/// One of them.
+/// An endpoint of OpenAI's or Anthropic's API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Route {
+pub enum Endpoint {
     Chat,
     Responses,
     Embeddings,
@@ -10,7 +10,7 @@ pub enum Route {
     CountTokens,
 }
 
-impl Route {
+impl Endpoint {
     pub const ALL: [Self; 5] = [
         Self::Chat,
         Self::Responses,
