@@ -43,6 +43,7 @@ const JOBS: &[(&str, &[&str])] = &[
         "Monitor and control work",
         &[
             "why 5f3a9c1e",
+            "call list --outcome refused",
             "costs --days 30",
             "stop 'The provider is billing twice'",
             "pause task 5f3a9c1e --reason 'Wrong input'",

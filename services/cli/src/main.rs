@@ -10,9 +10,9 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
-    agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
-    outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, user, why, workflow,
+    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
+    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
+    telegram, token, user, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -106,9 +106,12 @@ enum Command {
     /// Register and manage agents
     #[command(subcommand)]
     Agent(Agent),
-    /// Models that the gateway can call: add, list, remove
+    /// Models that the gateway can call: add, list, test, remove
     #[command(subcommand)]
     Model(model::Model),
+    /// List and show model calls
+    #[command(subcommand)]
+    Call(call::Call),
     /// Run untrusted code in sandboxes
     #[command(subcommand)]
     Sandbox(sandbox::Sandbox),
@@ -288,6 +291,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,
         Command::User(command) => user::run(command).await,
+        Command::Call(command) => call::run(command).await,
         Command::Model(command) => model::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,
         Command::ServiceAccount(command) => service_account::run(command).await,

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
+use crate::refusal::Refusal;
 use crate::relay::{self, Relayed};
 use crate::settlement::Held;
 use crate::state::Gateway;
@@ -31,13 +32,13 @@ impl Call {
                 Ok(Verdict::Replay(replay)) => break self.replay(replay),
                 Ok(Verdict::WaitForHolds | Verdict::WaitForResponse) => return,
                 Ok(Verdict::Refused(refusal)) => {
-                    break failure.unwrap_or_else(|| {
-                        let error = match refusal.code.as_str() {
-                            "unauthenticated" => self.caller.rejected(),
-                            _ => GatewayError::refused(&refusal, &self.request.model),
-                        };
-                        error.respond(self.request.route)
-                    });
+                    break match failure {
+                        Some(failure) => failure,
+                        None => self
+                            .refuse(&gateway, &refusal)
+                            .await
+                            .respond(self.request.route),
+                    };
                 }
                 Err(error) => {
                     let error = GatewayError::database(&error);
@@ -53,6 +54,8 @@ impl Call {
                     let _ = client.send(response);
                     return stream.pump().await;
                 }
+                // The client's retry makes its own attempt.
+                Relayed::TryFallback(_) if client.is_closed() => return,
                 Relayed::TryFallback(response) => failure = Some(response),
                 Relayed::Abandoned => return,
             }
@@ -72,7 +75,7 @@ impl Call {
         let mut until = Instant::now() + gateway.hold_wait;
         loop {
             let may_wait = Instant::now() < until;
-            let begun = store.begin(&self.caller, &self.request, digest, failed, may_wait);
+            let begun = store.begin(self, digest, failed, may_wait);
             let verdict = begun.await?;
             match verdict {
                 Verdict::WaitForHolds => (),
@@ -87,13 +90,36 @@ impl Call {
         }
     }
 
+    /// The error for a refusal, which is recorded unless the database has done so.
+    async fn refuse(&self, gateway: &Gateway, refusal: &Refusal) -> GatewayError {
+        let (caller, request, store) = (&self.caller, &*self.request, &gateway.store);
+        let error = match refusal.code.as_str() {
+            "unauthenticated" => return caller.rejected(),
+            "model_not_found" => {
+                let models = store.models(caller, None).await.ok().flatten();
+                let names: Vec<&str> = models.iter().flatten().map(|it| &*it.name).collect();
+                GatewayError::unknown_model(&request.model, &names)
+            }
+            _ => GatewayError::refused(refusal, &request.model),
+        };
+        if !refusal.is_recorded(caller.task_id.is_some()) {
+            store
+                .record_refusal(caller, request.route, Some(request), &error)
+                .await;
+        }
+        error
+    }
+
     fn replay(&self, replay: Replay) -> Response {
         let request = &self.request;
         observe::count(&replay.model, request.route, "replayed");
         let (content_type, body) = match request.streamed {
             true => (
                 "text/event-stream",
-                wire::as_stream(request.route, &replay.response, request.wants_usage),
+                match replay.stream {
+                    Some(stream) => wire::for_client(request.route, stream, request.wants_usage),
+                    None => wire::as_stream(request.route, &replay.response, request.wants_usage),
+                },
             ),
             false => ("application/json", replay.response),
         };

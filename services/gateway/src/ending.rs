@@ -1,6 +1,7 @@
 //! How a call ended, as the database and the metrics are told.
 
 use devart_core::status::ModelCallOutcome;
+use rust_decimal::Decimal;
 use serde::Serialize;
 
 use crate::usage::Usage;
@@ -20,6 +21,13 @@ pub struct Ending {
     /// JSON, in the route's non-streamed format.
     #[serde(skip)]
     pub response: Option<String>,
+    /// The provider's events, for a replay.
+    #[serde(skip)]
+    pub stream: Option<String>,
+    /// The service tiers that the provider has applied.
+    pub tiers: Vec<&'static str>,
+    /// The cost, if the provider states it.
+    pub billed_usd: Option<Decimal>,
     pub reasoning_tokens: Option<u32>,
     pub estimated: bool,
     pub cut_by_cap: bool,

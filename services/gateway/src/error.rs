@@ -6,8 +6,8 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::refusal::Refusal;
 use crate::endpoint::Endpoint;
+use crate::refusal::Refusal;
 
 const OVER_BUDGET: &str = "over_budget";
 
@@ -56,8 +56,19 @@ impl GatewayError {
         Self::new(StatusCode::UNAUTHORIZED, "lease_ended", message)
     }
 
-    pub fn unknown_model(model: &str) -> Self {
-        let message = format!("The model {model} does not exist. Add it: devart model add {model}");
+    /// Suggests the nearest of the `known` names.
+    pub fn unknown_model(model: &str, known: &[&str]) -> Self {
+        let similarity =
+            |name: &str| strsim::jaro_winkler(&name.to_lowercase(), &model.to_lowercase());
+        let near = known
+            .iter()
+            .filter(|it| !it.contains('*') && similarity(it) > 0.7);
+        let advice = match near.max_by(|a, b| similarity(a).total_cmp(&similarity(b))) {
+            Some(nearest) => format!("Did you mean {nearest}? Otherwise add it"),
+            None => "Add it".to_owned(),
+        };
+        let message =
+            format!("The model {model} does not exist. {advice}: devart model add {model}");
         Self::new(StatusCode::NOT_FOUND, "model_not_found", message)
     }
 
@@ -82,13 +93,13 @@ impl GatewayError {
     }
 
     pub fn unreachable(provider: &str, cause: &str) -> Self {
-        let message = format!("The provider {provider} did not answer: {cause}");
+        let message = format!("The provider {provider} did not respond: {cause}");
         Self::transient(StatusCode::BAD_GATEWAY, "provider_unreachable", message)
     }
 
     /// Logs the error; the database's own words are not for clients.
     pub fn database(error: &sqlx::Error) -> Self {
-        tracing::warn!(%error, "the database did not admit a call: {error}");
+        tracing::warn!(%error, "a database query failed: {error}");
         let message = "devart's database is unavailable. The provider was not called.";
         Self::transient(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -105,7 +116,6 @@ impl GatewayError {
             Self::new(StatusCode::FORBIDDEN, code, message)
         };
         match refusal.code.as_str() {
-            "model_not_found" => Self::unknown_model(model),
             "provider_not_configured" => Self::unknown_provider(model, reason),
             "stopped" => forbidden("stopped"),
             "paused" => forbidden("paused"),

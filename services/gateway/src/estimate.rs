@@ -1,13 +1,29 @@
 //! Token counts without a tokenizer, for holds and for calls whose provider reported no usage.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+
 /// English prose has about four bytes per token; code, JSON and other scripts have fewer.
 const BYTES_PER_TOKEN: usize = 3;
 
 /// Providers scale an image down to about this many tokens.
-const TOKENS_PER_ATTACHMENT: u64 = 1600;
+const TOKENS_PER_IMAGE: u64 = 1600;
+
+/// A page of a PDF is billed as its text and as an image.
+const TOKENS_PER_PAGE: u64 = 3000;
+
+/// For a PDF whose list of pages is compressed. Larger files are large because of their images.
+const BYTES_PER_PAGE: usize = 5000;
+const MOST_GUESSED_PAGES: usize = 100;
+
+/// 32 tokens per second at 64 kbit/s.
+const AUDIO_BYTES_PER_TOKEN: usize = 250;
 
 /// What precedes an inline image or file.
-const ATTACHMENT_MARKS: [&str; 3] = [";base64,", "\"data\":\"", "\"data\": \""];
+const ATTACHMENT_MARKS: [&str; 2] = [";base64,", "data\""];
+
+/// What precedes the address of an image that the provider fetches.
+const LINK_MARKS: [&str; 2] = ["url\":\"http", "url\": \"http"];
 
 /// Shorter base64 is counted as text.
 const SHORTEST_ATTACHMENT: usize = 4096;
@@ -19,20 +35,89 @@ pub fn tokens(bytes: usize) -> u64 {
 
 /// The input tokens of a request's body.
 pub fn input_tokens(body: &str) -> u64 {
-    let (mut text_bytes, mut attachments) = (body.len(), 0);
+    let (mut text_bytes, mut attached) = (body.len(), 0);
     // `contains` is much faster than `match_indices`, and most requests have no attachment.
     for mark in ATTACHMENT_MARKS.into_iter().filter(|it| body.contains(it)) {
         for (at, _) in body.match_indices(mark) {
-            let rest = body.as_bytes()[at + mark.len()..].iter();
-            let is_base64 = |byte: &&u8| byte.is_ascii_alphanumeric() || b"+/=".contains(byte);
-            let length = rest.take_while(is_base64).count();
-            if length >= SHORTEST_ATTACHMENT {
+            let rest =
+                body[at + mark.len()..].trim_start_matches([' ', '\n', '\r', '\t', ':', '"']);
+            let (base64, length) = read_base64(rest.as_bytes());
+            if length >= SHORTEST_ATTACHMENT || base64.starts_with(b"JVBER") || mark == ";base64," {
+                let before = String::from_utf8_lossy(&body.as_bytes()[at.saturating_sub(40)..at]);
                 text_bytes = text_bytes.saturating_sub(length);
-                attachments += 1;
+                attached += attachment_tokens(&base64, &before);
             }
         }
     }
-    tokens(text_bytes) + attachments * TOKENS_PER_ATTACHMENT
+    for mark in LINK_MARKS.into_iter().filter(|it| body.contains(it)) {
+        let is_image = |at: usize| {
+            body.as_bytes()[at.saturating_sub(60)..at]
+                .windows(5)
+                .any(|it| it == b"image")
+        };
+        let images = body.match_indices(mark).filter(|(at, _)| is_image(*at));
+        attached += images.count() as u64 * TOKENS_PER_IMAGE;
+    }
+    tokens(text_bytes) + attached
+}
+
+/// Adds what providers bill beside the request: a chat template, often with a default system
+/// prompt, and instructions for using tools. In a tiny prompt these are most of the input.
+pub fn with_framing(tokens: u64, has_tools: bool) -> u64 {
+    (tokens + 32).max(80) + if has_tools { 600 } else { 0 }
+}
+
+/// The base64 at the start of a JSON string, without escapes and padding, and its length as written.
+fn read_base64(json: &[u8]) -> (Vec<u8>, usize) {
+    let (mut base64, mut at) = (Vec::new(), 0);
+    loop {
+        let (byte, length) = match json[at..] {
+            [
+                byte @ (b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/'),
+                ..,
+            ] => (Some(byte), 1),
+            [b'=', ..] => (None, 1),
+            [b'\\', b'/', ..] => (Some(b'/'), 2),
+            [b'\\', b'n' | b'r', ..] => (None, 2),
+            [b'\\', b'u', b'0', b'0', b'2', b'B' | b'b', ..] => (Some(b'+'), 6),
+            [b'\\', b'u', b'0', b'0', b'2', b'F' | b'f', ..] => (Some(b'/'), 6),
+            _ => return (base64, at),
+        };
+        base64.extend(byte);
+        at += length;
+    }
+}
+
+/// `before`: the text before it, which has its media type.
+fn attachment_tokens(base64: &[u8], before: &str) -> u64 {
+    let bytes = base64.len() / 4 * 3;
+    if base64.starts_with(b"JVBER") {
+        let pdf = STANDARD_NO_PAD.decode(&base64[..base64.len() / 4 * 4]);
+        pdf_pages(&pdf.unwrap_or_default()) as u64 * TOKENS_PER_PAGE
+    } else if before.contains("audio") || before.contains("video") {
+        (bytes / AUDIO_BYTES_PER_TOKEN) as u64
+    } else if before.replace('\\', "").contains("text/") || before.contains("/json") {
+        tokens(bytes)
+    } else {
+        // A tiny image costs less.
+        TOKENS_PER_IMAGE.min(base64.len() as u64)
+    }
+}
+
+fn pdf_pages(pdf: &[u8]) -> usize {
+    let names = || pdf.split(|byte| *byte == b'/');
+    let is_page = |(key, value): &(&[u8], &[u8])| {
+        key.trim_ascii() == b"Type"
+            && value.starts_with(b"Page")
+            && !value.get(4).is_some_and(u8::is_ascii_alphabetic)
+    };
+    let pages = names().zip(names().skip(1)).filter(is_page).count();
+    match pages == 0 || names().any(|it| it.starts_with(b"ObjStm")) {
+        true => (pdf.len() / BYTES_PER_PAGE)
+            .clamp(1, MOST_GUESSED_PAGES)
+            .max(pages),
+        false => pages,
+    }
 }
 
 /// The unit to hold the input in: a request that asks for caching may write all of it.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use tokio::sync::oneshot;
+use uuid::Uuid;
 
 use crate::credential::Credential;
 use crate::request::ModelRequest;
@@ -15,6 +16,10 @@ pub struct Call {
     pub request: Arc<ModelRequest>,
     pub query: Option<String>,
     pub headers: HeaderMap,
+    /// The client says that it has sent this request before.
+    pub is_retry: bool,
+    /// The model that this call tests. Such a call has no key.
+    pub test_of: Option<Uuid>,
 }
 
 /// Where the response goes. Closed when the client has disconnected.

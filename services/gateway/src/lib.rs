@@ -12,6 +12,7 @@ mod chain;
 pub mod config;
 mod credential;
 mod ending;
+mod endpoint;
 mod error;
 mod estimate;
 mod in_flight;
@@ -20,8 +21,8 @@ mod observe;
 pub mod providers;
 mod refusal;
 mod relay;
+mod report;
 mod request;
-mod endpoint;
 mod routes;
 mod settlement;
 mod sse;
@@ -36,7 +37,7 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
-use devart_kit::endpoint::{self, ReadyCheck};
+use devart_kit::endpoint::ReadyCheck;
 use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
 use devart_kit::{db, descriptors};
@@ -92,7 +93,10 @@ pub async fn serve(
     })?;
     let (bind, providers) = (socket.local_addr()?, gateway.providers.names());
     tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
-    let probes = endpoint::router(metrics, ready_check(pool, shutdown.clone()));
+    gateway
+        .tasks
+        .spawn(report::run(Arc::clone(&gateway), shutdown.clone()));
+    let probes = devart_kit::endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
         router: probes.merge(routes::router(Arc::clone(&gateway))),
         turned_away: routes::too_many_connections,
@@ -116,7 +120,7 @@ fn ready_check(pool: PgPool, shutdown: CancellationToken) -> ReadyCheck {
         let (pool, shutdown) = (pool.clone(), shutdown.clone());
         Box::pin(async move {
             if shutdown.is_cancelled() {
-                return Some("it is stopping".to_owned());
+                return Some("the gateway is stopping".to_owned());
             }
             database_problem(&pool).await.map(|it| it.to_string())
         })

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
+use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
@@ -11,13 +12,14 @@ use axum::http::{HeaderMap, HeaderValue};
 use devart_kit::http_client;
 use reqwest::{Client, Proxy, Response, Url};
 use secrecy::{ExposeSecret, SecretString};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::endpoint::Endpoint;
 
 const PREFIX: &str = "GATEWAY_PROVIDER_";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const OLLAMA_PORT: u16 = 11434;
 const ANTHROPIC_VERSION: &str = "2023-06-01";
 
 /// A shorter key is a placeholder, such as `none`, and would match ordinary words.
@@ -56,6 +58,8 @@ pub(crate) struct Provider {
     base: Url,
     key: Option<SecretString>,
     client: Client,
+    /// The models for which it has refused `stream_options`.
+    without_stream_options: RwLock<BTreeSet<String>>,
 }
 
 /// All providers, by name.
@@ -99,6 +103,22 @@ impl Providers {
             true => "none".to_owned(),
             false => names.join(", "),
         }
+    }
+
+    /// What users may know of each provider: neither its URL nor its key.
+    pub(crate) fn summary(&self) -> Value {
+        let summary = |it: &Provider| {
+            let kind = if it.is_anthropic() {
+                "anthropic"
+            } else {
+                "openai"
+            };
+            (
+                it.name.clone(),
+                json!({"kind": kind, "has_key": it.key.is_some()}),
+            )
+        };
+        self.0.values().map(summary).collect()
     }
 
     /// Each provider's kind, as `begin_model_call` takes them.
@@ -151,15 +171,66 @@ impl Provider {
             kind,
             client: client(&base, config)?,
             base,
+            without_stream_options: RwLock::default(),
             key: key.map(|key| key.as_str().into()),
         })
     }
 
-    /// Whether chat completions take the cap as `max_completion_tokens`. OpenAI's newer models refuse
-    /// `max_tokens`; other servers ignore anything else.
-    pub fn is_openai_itself(&self) -> bool {
+    pub fn is_anthropic(&self) -> bool {
+        self.kind == Kind::Anthropic
+    }
+
+    /// The member for a cap that the gateway adds to a chat completion. OpenAI's reasoning models
+    /// refuse `max_tokens` wherever they are hosted, and many other servers know nothing else.
+    pub fn chat_cap_name(&self, upstream: &str) -> &'static str {
         let host = self.base.host_str().unwrap_or_default();
-        self.name == "openai" || host.ends_with(".openai.com") || host.ends_with(".azure.com")
+        let is_openai = matches!(self.name.as_str(), "openai" | "azure")
+            || host.ends_with(".openai.com")
+            || host.ends_with(".azure.com");
+        let is_reasoning = matches!(
+            upstream.as_bytes(),
+            [b'o', b'1'..=b'9', ..] | [b'g', b'p', b't', b'-', b'5'..=b'9', ..]
+        );
+        match (is_openai || is_reasoning) && !self.obeys_only_max_tokens() {
+            true => "max_completion_tokens",
+            false => "max_tokens",
+        }
+    }
+
+    /// Whether it accepts `max_completion_tokens` but ignores it, which would break a budget.
+    pub fn obeys_only_max_tokens(&self) -> bool {
+        let host = self.base.host_str().unwrap_or_default();
+        let is = |vendor: &str| self.name.contains(vendor) || host.contains(vendor);
+        is("ollama") || is("deepseek") || self.base.port() == Some(OLLAMA_PORT)
+    }
+
+    pub fn takes_stream_options(&self, upstream: &str) -> bool {
+        let refused = self.without_stream_options.read();
+        !refused
+            .unwrap_or_else(PoisonError::into_inner)
+            .contains(upstream)
+    }
+
+    pub fn refuse_stream_options(&self, upstream: &str) {
+        let refused = self.without_stream_options.write();
+        refused
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(upstream.to_owned());
+    }
+
+    /// What to tell a client when this provider responds 401.
+    pub fn key_problem(&self) -> String {
+        let (name, upper) = (&self.name, self.name.to_uppercase());
+        let vendor = VENDORS.iter().find(|it| it.0 == upper);
+        let vendor = vendor.map(|it| format!("{} or ", it.1)).unwrap_or_default();
+        let problem = match self.key {
+            Some(_) => "rejected the gateway's provider key",
+            None => "requires a provider key, and the gateway has none",
+        };
+        format!(
+            "The provider {name} {problem}. Your devart key is valid. Set \
+             {vendor}{PREFIX}{upper}_KEY and restart the gateway."
+        )
     }
 
     /// Sends a request with this provider's key in place of the client's.
@@ -230,7 +301,7 @@ fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
     let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
     if let Some(proxy) = proxy.filter(|it| !it.is_empty()) {
         let proxy = Proxy::https(proxy).ok();
-        builder = builder.proxy(proxy.context("GATEWAY_PROXY_URL is not a usable URL")?);
+        builder = builder.proxy(proxy.context("GATEWAY_PROXY_URL is not a valid URL")?);
     }
     let client = builder.build();
     client.map_err(|error| anyhow!("cannot create an HTTP client: {}", cause(error)))

@@ -19,3 +19,14 @@ pub struct Refusal {
     pub task_status: Option<String>,
     pub approval_id: Option<Uuid>,
 }
+
+impl Refusal {
+    /// Whether `refuse_model_call` has recorded the call.
+    pub fn is_recorded(&self, has_task: bool) -> bool {
+        match self.code.as_str() {
+            "budget_exceeded" | "service_suspended" | "too_much_held" => true,
+            "service_deferred" => has_task,
+            _ => false,
+        }
+    }
+}

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::Deserialize;
+use serde_json::Value;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use crate::chain::{self, Chain};
-use crate::error::GatewayError;
-use crate::estimate;
 use crate::endpoint::Endpoint;
+use crate::error::GatewayError;
+use crate::{estimate, usage};
 
 /// A call is refused if it cannot afford this many output tokens.
 const LEAST_OUTPUT: u32 = 1024;
@@ -124,7 +124,25 @@ impl ModelRequest {
         members.map(|(name, at)| (name.as_str(), &self.body[at.clone()]))
     }
 
-    fn value(&self, name: &str) -> Value {
+    pub fn has(&self, name: &str) -> bool {
+        self.raw(name).is_some_and(|raw| raw != "null")
+    }
+
+    /// The input tokens to hold money for.
+    pub fn held_input_tokens(&self) -> u64 {
+        estimate::with_framing(self.input_tokens, self.has("tools"))
+    }
+
+    /// The service tiers that it asks for.
+    pub fn tiers(&self) -> Vec<&'static str> {
+        usage::known_tiers(
+            ["service_tier", "speed", "inference_geo"]
+                .map(|it| self.value(it))
+                .each_ref(),
+        )
+    }
+
+    pub fn value(&self, name: &str) -> Value {
         let raw = self.raw(name).unwrap_or("null");
         serde_json::from_str(raw).unwrap_or_default()
     }
@@ -139,35 +157,25 @@ impl ModelRequest {
     }
 
     fn count(&self, name: &str) -> Result<Option<u32>, GatewayError> {
-        let count: Option<std::num::NonZeroU64> = self.member(name, "a positive integer")?;
-        Ok(count.map(|it| clamp(it.get())))
+        // `max_tokens: 0` only warms the cache. Some clients write 500 as 500.0.
+        let least = if name == "max_tokens" { 0.0 } else { 1.0 };
+        match self.member::<f64>(name, "a positive integer")? {
+            Some(count) if count < least || count.fract() != 0.0 => Err(
+                GatewayError::invalid_request(format!("`{name}` must be a positive integer.")),
+            ),
+            count => Ok(count.map(|it| clamp(it as u64))),
+        }
     }
 
-    /// The body for the provider: with its name of the model, the cap, and a request for usage.
-    pub fn for_provider(&self, upstream: &str, cap: Option<u32>, is_openai: bool) -> Vec<u8> {
-        let mut changed = vec![("model", json!(upstream))];
-        let mut dropped: &[&str] = &[];
-        if let Some(cap) = cap {
-            dropped = self.route.cap_members();
-            let name = match self.route {
-                Endpoint::Chat if !is_openai || !self.value("max_tokens").is_null() => "max_tokens",
-                _ => dropped.first().copied().unwrap_or("max_tokens"),
-            };
-            changed.push((name, cap.into()));
-        }
-        if self.route == Endpoint::Chat && self.streamed {
-            let mut options = self.value("stream_options").as_object().cloned();
-            let options = options.get_or_insert_default();
-            options.insert("include_usage".to_owned(), true.into());
-            changed.push(("stream_options", std::mem::take(options).into()));
-        }
+    /// The body with these members set, and without those.
+    pub fn edited(&self, changed: &[(&str, Value)], dropped: &[&str]) -> Vec<u8> {
         let is_kept =
             |name: &str| !dropped.contains(&name) && changed.iter().all(|it| it.0 != name);
         let mut body = String::with_capacity(self.body.len() + 256);
         for (name, raw) in self.all().filter(|it| is_kept(it.0)) {
             push_member(&mut body, name, raw);
         }
-        for (name, value) in &changed {
+        for (name, value) in changed {
             push_member(&mut body, name, &value.to_string());
         }
         body.insert(0, '{');
@@ -248,32 +256,12 @@ mod tests {
         ModelRequest::parse(Endpoint::Chat, body.into()).expect("valid")
     }
 
-    fn sent(body: &str, is_openai: bool) -> String {
-        String::from_utf8(chat(body).for_provider("up", Some(7), is_openai)).expect("UTF-8")
-    }
-
     #[test]
     fn what_is_not_changed_reaches_the_provider_byte_for_byte() {
+        let request = chat(r#"{"z": {"b": 1.50, "a": "\u00e9"}, "model": "m", "n": 9, "n": 8}"#);
         assert_eq!(
-            sent(
-                r#"{"z": {"b": 1.50, "a": "\u00e9"}, "model": "m", "stream": true}"#,
-                true
-            ),
-            r#"{"z":{"b": 1.50, "a": "\u00e9"},"stream":true,"model":"up","max_completion_tokens":7,"stream_options":{"include_usage":true}}"#
-        );
-    }
-
-    #[test]
-    fn the_cap_goes_into_the_member_that_the_provider_obeys() {
-        let capped = r#"{"model":"up","max_tokens":7}"#;
-        assert_eq!(
-            sent(r#"{"model":"m","max_completion_tokens":9}"#, false),
-            capped
-        );
-        assert_eq!(sent(r#"{"model":"m","max_tokens":9}"#, true), capped);
-        assert_eq!(
-            sent(r#"{"max_tokens":9,"model":"m","max_tokens":8}"#, false),
-            capped
+            request.edited(&[("model", "up".into())], &[]),
+            br#"{"z":{"b": 1.50, "a": "\u00e9"},"n":8,"model":"up"}"#
         );
     }
 

@@ -15,12 +15,12 @@ use time::format_description::well_known::Rfc3339;
 use tokio::sync::oneshot;
 
 use crate::credential::Credential;
+use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::Call;
 use crate::providers;
 use crate::relay::Whole;
 use crate::request::ModelRequest;
-use crate::endpoint::Endpoint;
 use crate::state::Gateway;
 use crate::store::Model;
 
@@ -62,10 +62,29 @@ async fn serve(
     let (head, body) = request.into_parts();
     let caller = Credential::of(&head.headers)?;
     let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
-    let body = body.map_err(|_| GatewayError::invalid_request("The body did not arrive."))??;
+    let timed_out = |_| {
+        Err(GatewayError::invalid_request(
+            "Timed out reading the request body.",
+        ))
+    };
+    let request = body
+        .unwrap_or_else(timed_out)
+        .and_then(|body| ModelRequest::parse(route, body));
+    if let Err(error) = &request
+        && route != Endpoint::CountTokens
+    {
+        gateway
+            .store
+            .record_refusal(&caller, route, None, error)
+            .await;
+    }
+    // OpenAI's and Anthropic's libraries send this.
+    let retries = head.headers.get("x-stainless-retry-count");
     let call = Call {
         caller,
-        request: Arc::new(ModelRequest::parse(route, body)?),
+        request: Arc::new(request?),
+        is_retry: retries.is_some_and(|count| count != "0"),
+        test_of: None,
         query: head.uri.query().map(str::to_owned),
         headers: passed_on(&head.headers),
     };
@@ -75,7 +94,7 @@ async fn serve(
     let (client, response) = oneshot::channel();
     gateway.tasks.spawn(call.run(Arc::clone(&gateway), client));
     response.await.map_err(|_| {
-        let message = "The gateway failed. Its log says why.";
+        let message = "Internal error. See the gateway's log.";
         GatewayError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal_error", message)
     })
 }
@@ -92,7 +111,8 @@ async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
     while length <= MOST_DISCARDED
         && let Some(frame) = body.frame().await
     {
-        let frame = frame.map_err(|_| GatewayError::invalid_request("The body was cut off."))?;
+        let frame =
+            frame.map_err(|_| GatewayError::invalid_request("The request body is incomplete."))?;
         let data = frame.into_data().unwrap_or_default();
         length += data.len();
         match length <= LARGEST_BODY {
@@ -114,22 +134,28 @@ fn passed_on(headers: &HeaderMap) -> HeaderMap {
         .collect()
 }
 
-async fn models(gateway: &Gateway, caller: &Credential) -> Result<Vec<Model>, GatewayError> {
-    let models = gateway.store.models(caller).await;
+async fn models(
+    gateway: &Gateway,
+    caller: &Credential,
+    name: Option<&str>,
+) -> Result<Vec<Model>, GatewayError> {
+    let models = gateway.store.models(caller, name).await;
     let models = models.map_err(|error| GatewayError::database(&error))?;
     models.ok_or_else(|| caller.rejected())
 }
 
 /// Free, so nothing is held or recorded.
 async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, GatewayError> {
-    let (request, models) = (&call.request, models(gateway, &call.caller).await?);
-    let model = models.iter().find(|model| model.name == request.model);
-    let model = model.ok_or_else(|| GatewayError::unknown_model(&request.model))?;
+    let request = &call.request;
+    let model = models(gateway, &call.caller, Some(&request.model))
+        .await?
+        .pop();
+    let model = model.ok_or_else(|| GatewayError::unknown_model(&request.model, &[]))?;
     let provider = gateway.providers.get(&model.provider);
     let provider =
         provider.ok_or_else(|| GatewayError::unknown_provider(&model.name, &model.provider))?;
     let unreachable = |cause: String| GatewayError::unreachable(&provider.name, &cause);
-    let body = request.for_provider(&model.upstream, None, false);
+    let body = request.edited(&[("model", json!(model.upstream))], &[]);
     let sent = provider.post(request.route, call.query.as_deref(), call.headers, body);
     let upstream = sent.await.map_err(providers::cause).map_err(unreachable)?;
     let whole = Whole::read(upstream, || ()).await;
@@ -139,7 +165,7 @@ async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, Gateway
 
 /// One list with the members of both OpenAI's and Anthropic's.
 async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) -> Response {
-    let listed = async { models(&gateway, &Credential::of(&headers)?).await };
+    let listed = async { models(&gateway, &Credential::of(&headers)?, None).await };
     let models = match listed.await {
         Ok(models) => models,
         Err(error) => return error.respond(format_of(&headers)),

@@ -11,7 +11,7 @@ use crate::in_flight::Flight;
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::Admission;
-use crate::usage::{INPUT, OUTPUT, Usage};
+use crate::usage::{self, INPUT, OUTPUT, Usage};
 use crate::{observe, wire};
 
 /// How long a settlement is retried while the database is away. After that the hold is presumed
@@ -20,7 +20,7 @@ const RETRY_FOR: Duration = Duration::from_secs(300);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// In characters.
-const LONGEST_ERROR: usize = 1000;
+const LONGEST_ERROR: usize = 10_000;
 
 /// A call for which money is held.
 pub struct Held {
@@ -70,6 +70,8 @@ impl Held {
             reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
             usage: Some(usage),
             estimated,
+            tiers: usage::tiers(response),
+            billed_usd: usage::billed_usd(&response["usage"]),
             cut_by_cap: cap != request.cap && wire::reached_cap(response),
             ..Ending::default()
         }

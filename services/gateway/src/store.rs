@@ -5,7 +5,7 @@ use std::sync::Arc;
 use devart_kit::db::OneTrip;
 use rust_decimal::Decimal;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::PgPool;
 use sqlx::types::Json;
 use time::OffsetDateTime;
@@ -13,15 +13,22 @@ use uuid::Uuid;
 
 use crate::credential::Credential;
 use crate::ending::Ending;
+use crate::endpoint::Endpoint;
+use crate::error::GatewayError;
+use crate::incoming::Call;
 use crate::providers::Providers;
 use crate::refusal::Refusal;
 use crate::request::ModelRequest;
 
 const BEGIN: &str = "select devart_private.begin_model_call(
-    $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)";
-const FINISH: &str = "select devart_private.finish_model_call($1, $2, $3, $4, $5, $6, $7, $8)";
+    $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
+const FINISH: &str = "select devart_private.finish_model_call($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
-const MODELS: &str = "select devart_private.gateway_models($1, $2, $3)";
+const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
+const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
+const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
+const REPORT: &str = "select devart_private.report_gateway($1, $2)";
+const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
 /// What `begin_model_call` decides.
 #[derive(Debug)]
@@ -44,12 +51,23 @@ pub struct Admission {
     pub output_cap: Option<u32>,
 }
 
-/// The stored response of an earlier attempt.
+/// The stored response of an earlier call.
 #[derive(Debug, Deserialize)]
 pub struct Replay {
     pub call_id: Uuid,
     pub model: String,
     pub response: String,
+    /// The provider's events, if both calls are streamed.
+    pub stream: Option<String>,
+}
+
+/// A model that an admin wants tested.
+#[derive(Debug, Deserialize)]
+pub struct ModelTest {
+    pub id: Uuid,
+    pub name: String,
+    pub provider: String,
+    pub upstream: String,
 }
 
 /// A model that clients can ask for.
@@ -82,12 +100,14 @@ impl Store {
     /// `failed`: the models whose provider has failed for this request.
     pub async fn begin(
         &self,
-        caller: &Credential,
-        request: &ModelRequest,
+        call: &Call,
         digest: Option<Uuid>,
         failed: &[Uuid],
         may_wait: bool,
     ) -> sqlx::Result<Verdict> {
+        let (caller, request) = (&call.caller, &call.request);
+        let options =
+            json!({"tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of});
         let answer: Value = sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)
             .bind(&caller.key_id)
@@ -97,7 +117,7 @@ impl Store {
             .bind(request.streamed)
             .bind(digest)
             .bind(request.input_unit)
-            .bind(request.input_tokens.cast_signed())
+            .bind(request.held_input_tokens().cast_signed())
             .bind(request.least_output.cast_signed())
             .bind(request.cap.map(u32::cast_signed))
             .bind(request.choices.cast_signed())
@@ -105,6 +125,7 @@ impl Store {
             .bind(failed)
             .bind(may_wait)
             .bind(self.hold_seconds)
+            .bind(options)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await?;
         let verdict = match answer["verdict"].as_str() {
@@ -136,6 +157,7 @@ impl Store {
             .bind(&messages.digests)
             .bind(message_parts)
             .bind(&ending.response)
+            .bind(&ending.stream)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await
     }
@@ -149,12 +171,77 @@ impl Store {
             .await
     }
 
-    /// `None` if the caller's key is not valid.
-    pub async fn models(&self, caller: &Credential) -> sqlx::Result<Option<Vec<Model>>> {
+    /// Records a refusal, if the key is valid. `request` is `None` if it could not be read.
+    pub async fn record_refusal(
+        &self,
+        caller: &Credential,
+        route: Endpoint,
+        request: Option<&ModelRequest>,
+        error: &GatewayError,
+    ) {
+        let recorded = sqlx::query(REFUSED)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(request.map_or("", |it| &it.model))
+            .bind(route.name())
+            .bind(request.is_some_and(|it| it.streamed))
+            .bind(i32::from(error.status.as_u16()))
+            .bind(&error.message)
+            .execute(OneTrip::Alone(&self.pool));
+        if let Err(error) = recorded.await {
+            tracing::warn!(%error, "could not record a refused call: {error}");
+        }
+    }
+
+    /// Records that a task's client has disconnected from a call that continues.
+    pub async fn note_client_left(&self, call_id: Uuid) {
+        let noted = sqlx::query(CLIENT_LEFT)
+            .bind(call_id)
+            .execute(OneTrip::Alone(&self.pool));
+        if let Err(error) = noted.await {
+            tracing::warn!(%call_id, %error, "could not record a disconnect: {error}");
+        }
+    }
+
+    /// Reports this gateway's providers, or with `None` that it stops. Returns the tests to run.
+    pub async fn report(
+        &self,
+        id: Uuid,
+        providers: Option<&Value>,
+    ) -> sqlx::Result<Vec<ModelTest>> {
+        let Json(tests) = sqlx::query_scalar(REPORT)
+            .bind(id)
+            .bind(providers)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await?;
+        Ok(tests)
+    }
+
+    pub async fn finish_test(
+        &self,
+        model_id: Uuid,
+        call_id: Option<Uuid>,
+        error: Option<String>,
+    ) -> sqlx::Result<()> {
+        let query = sqlx::query(FINISH_TEST)
+            .bind(model_id)
+            .bind(call_id)
+            .bind(error);
+        query.execute(OneTrip::Alone(&self.pool)).await.map(drop)
+    }
+
+    /// All models, or the one that serves `name`. `None` if the caller's key is not valid.
+    pub async fn models(
+        &self,
+        caller: &Credential,
+        name: Option<&str>,
+    ) -> sqlx::Result<Option<Vec<Model>>> {
         let models: Option<Json<Vec<Model>>> = sqlx::query_scalar(MODELS)
             .bind(caller.task_id)
             .bind(&caller.key_id)
             .bind(&caller.secret[..])
+            .bind(name)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await?;
         Ok(models.map(|Json(models)| models))

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rust_decimal::Decimal;
 use serde_json::Value;
 
 use crate::endpoint::Endpoint;
@@ -17,6 +18,22 @@ const BILLED_TOOLS: [(&str, &str); 4] = [
     ("image_generation_call", "image_generation"),
 ];
 
+/// Service tiers, speeds and regions that change the price of a token.
+const TIERS: [&str; 5] = ["flex", "priority", "fast", "ultrafast", "us"];
+
+/// Where providers report the part of the input that they read from a cache, other than OpenAI's
+/// place for it.
+const CACHED: [&str; 5] = [
+    "/prompt_cache_hit_tokens",
+    "/cached_tokens",
+    "/num_cached_tokens",
+    "/cached_prompt_text_tokens",
+    "/cache_read_input_tokens",
+];
+
+/// A stated cost of this much is not in dollars.
+const IMPLAUSIBLE_USD: u32 = 10_000;
+
 /// What a call used.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage {
@@ -28,9 +45,28 @@ pub struct Usage {
 impl Usage {
     /// What a non-streamed response reports; `None` if it reports no tokens.
     pub fn reported(route: Endpoint, response: &Value) -> Option<Self> {
-        let (mut usage, reported) = (Self::default(), &response["usage"]);
+        let reported = match &response["usage"] {
+            Value::Null => &response["x_groq"]["usage"],
+            reported => reported,
+        };
+        let mut usage = Self::default();
         match route {
-            Endpoint::Chat | Endpoint::Embeddings => usage.add_openai(reported, "prompt", "completion"),
+            Endpoint::Embeddings => {
+                let names = ["prompt_tokens", "input_tokens", "total_tokens"];
+                usage.add(
+                    INPUT,
+                    names
+                        .iter()
+                        .map(|it| count(&reported[it]))
+                        .fold(0, u64::max),
+                );
+            }
+            Endpoint::Chat
+                if reported["prompt_tokens"].is_null() && reported["input_tokens"].is_number() =>
+            {
+                usage.add_openai(reported, "input", "output");
+            }
+            Endpoint::Chat => usage.add_openai(reported, "prompt", "completion"),
             Endpoint::Responses => usage.add_openai(reported, "input", "output"),
             Endpoint::Messages | Endpoint::CountTokens => usage.add_anthropic(reported),
         }
@@ -39,12 +75,20 @@ impl Usage {
         }
         for (kind, unit) in BILLED_TOOLS {
             let calls = items(&response["output"]).filter(|it| it["type"] == kind);
-            usage.add(unit, calls.count() as u64);
+            // Opening a page and finding text in it are part of a search.
+            let is_free = |it: &Value| {
+                matches!(
+                    it["action"]["type"].as_str(),
+                    Some("open_page" | "find" | "find_in_page")
+                )
+            };
+            usage.add(unit, calls.filter(|it| !is_free(it)).count() as u64);
         }
-        // These cost more per token than the model's prices say.
-        let tiers = [&response["service_tier"], &reported["speed"]];
-        let is_premium = tiers.iter().any(|it| *it == "priority" || *it == "fast");
-        usage.add("priority_request", is_premium.into());
+        // OpenAI's search models search once per chat completion, and do not report it.
+        let model = response["model"].as_str().unwrap_or_default();
+        let searches =
+            route == Endpoint::Chat && model.starts_with("gpt-") && model.contains("-search-");
+        usage.add("web_search", searches.into());
         Some(usage)
     }
 
@@ -59,8 +103,13 @@ impl Usage {
     fn add_openai(&mut self, usage: &Value, input: &str, output: &str) {
         let [read, written] = [input, output].map(|it| &usage[format!("{it}_tokens_details")]);
         let [input, output] = [input, output].map(|it| count(&usage[format!("{it}_tokens")]));
-        let cached = count(&read["cached_tokens"]).min(input);
-        let cache_write = count(&read["cache_write_tokens"]).min(input - cached);
+        let elsewhere = CACHED.iter().filter_map(|it| usage.pointer(it)).map(count);
+        let cached = elsewhere
+            .fold(count(&read["cached_tokens"]), u64::max)
+            .min(input);
+        let cache_write = count(&read["cache_write_tokens"])
+            .max(count(&usage["cache_creation_input_tokens"]))
+            .min(input - cached);
         self.add(INPUT, input - cached - cache_write);
         self.add("cached_input_token", cached);
         self.add("cache_write_token", cache_write);
@@ -94,8 +143,43 @@ impl Usage {
     }
 }
 
+/// The service tiers in which a response was served.
+pub fn tiers(response: &Value) -> Vec<&'static str> {
+    let usage = &response["usage"];
+    known_tiers([
+        &response["service_tier"],
+        &usage["speed"],
+        &usage["inference_geo"],
+    ])
+}
+
+/// Those of these values that change the price.
+pub fn known_tiers(values: [&Value; 3]) -> Vec<&'static str> {
+    TIERS
+        .into_iter()
+        .filter(|tier| values.iter().any(|it| *it == tier))
+        .collect()
+}
+
+/// The cost that a provider states in its usage, as OpenRouter and xAI do.
+pub fn billed_usd(usage: &Value) -> Option<Decimal> {
+    let amount = |value: &Value| {
+        let amount = value.as_f64().filter(|it| (0.0..1e15).contains(it))?;
+        format!("{amount:.12}").parse::<Decimal>().ok()
+    };
+    let ticks = || Some(amount(&usage["cost_in_usd_ticks"])? * Decimal::new(1, 10));
+    let mut usd = amount(&usage["cost"]).or_else(ticks)?;
+    if usage["is_byok"] == true {
+        // With the user's own key, `cost` is only OpenRouter's fee.
+        usd += amount(&usage["cost_details"]["upstream_inference_cost"])?;
+    }
+    // Some proxies write 0 for a cost that they do not know.
+    let is_known = !usd.is_zero() || usage["is_byok"] == false;
+    (is_known && usd < IMPLAUSIBLE_USD.into()).then(|| usd.normalize())
+}
+
 fn count(value: &Value) -> u64 {
-    value.as_u64().unwrap_or_default()
+    value.as_f64().unwrap_or_default() as u64
 }
 
 /// The items of an array; none of anything else.

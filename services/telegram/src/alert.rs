@@ -21,6 +21,7 @@ pub enum Alert {
     Sandbox(SandboxAlert),
     Runner(SilentRunner),
     Unpriced(UnpricedUsage),
+    Provider(FailingProvider),
 }
 
 /// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
@@ -40,6 +41,7 @@ impl<'de> Deserialize<'de> for Alert {
                 serde_json::from_value(payload).map(Self::Sandbox)
             }
             Some("sandbox_runner_silent") => serde_json::from_value(payload).map(Self::Runner),
+            Some("provider_failing") => serde_json::from_value(payload).map(Self::Provider),
             Some("usage_unpriced") => serde_json::from_value(payload).map(Self::Unpriced),
             _ => serde_json::from_value(payload).map(Self::Budget),
         }
@@ -89,6 +91,14 @@ pub struct Starvation {
 pub struct UnpricedUsage {
     pub service: String,
     pub unit: String,
+}
+
+/// A model provider is down or refuses its key (sql/idempotent/gateway/383_model_health.sql).
+#[derive(Debug, Clone, Deserialize)]
+pub struct FailingProvider {
+    pub provider: String,
+    pub service: String,
+    pub error: String,
 }
 
 /// A run of a workflow has failed (sql/idempotent/workflows/407_run_ends.sql).

@@ -29,6 +29,13 @@ pub fn of(alert: &Alert) -> Text {
         Alert::Outliers(outliers) => of_outliers(outliers),
         Alert::Sandbox(sandbox) => of_sandbox(sandbox),
         Alert::Runner(runner) => of_silent_runner(runner),
+        Alert::Provider(failing) => Text::default()
+            .plain("⚠️ The provider ")
+            .bold(&failing.provider)
+            .plain(" is failing. A call to ")
+            .bold(&failing.service)
+            .plain(" ended with: ")
+            .code(&failing.error),
         Alert::Unpriced(usage) => Text::default()
             .plain("⚠️ ")
             .bold(&usage.service)

@@ -303,7 +303,8 @@ begin
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
         if v_fallbacks = '{}' or v_test_of is not null
-            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}' then
+            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
+        then
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;

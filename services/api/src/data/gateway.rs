@@ -1,17 +1,21 @@
 //! Models, the price catalog, and gateway tokens.
 
+use sqlx::types::Json;
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Page, page};
-use crate::model::gateway::{CatalogEntry, Model, NewModel};
+use crate::model::gateway::{
+    CatalogEntry, GatewayAddress, Model, ModelTest, NewModel, PriceChange, PriceUpdate,
+};
 use crate::model::service::BudgetPeriod;
 
 macro_rules! select_models {
     () => {
         "select id, name, provider, upstream, max_output_tokens, status::text as status, budget_usd,
              period::text as period, spent_usd, held_usd, fallback, input_price, output_price,
-             cached_input_price, cache_write_price, created_at
+             cached_input_price, cache_write_price, created_at, is_pattern, health, last_error,
+             last_error_at
          from devart.model_status"
     };
 }
@@ -25,6 +29,16 @@ const CATALOG: &str = "select provider, model, input_price, output_price, cached
         cache_write_price, max_output_tokens, to_char(as_of, 'YYYY-MM-DD') as as_of
     from devart.model_catalog where strpos(lower(model), lower($1)) > 0
     order by provider not in ('openai', 'anthropic'), model <> $1, provider, model limit $2";
+
+const TEST_RESULT: &str = "select r.*
+    from devart.model_health h, jsonb_to_record(h.test_result)
+        as r (ok boolean, error text, call_id uuid, cost_usd numeric, duration_ms int)
+    where h.id = $1 and h.test_result is not null";
+
+const PROVIDERS: &str = "select distinct on (p.key)
+        p.key as name, p.value ->> 'kind' as kind, (p.value -> 'has_key')::boolean as has_key
+    from devart.gateways g, jsonb_each(g.providers) p
+    where g.online_until > now() order by p.key, g.online_until desc";
 
 impl Listed for Model {
     type Place = Uuid;
@@ -73,6 +87,45 @@ pub async fn remove(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
         .execute(db)
         .await
         .map(drop)
+}
+
+/// Asks a gateway to test a model.
+pub async fn request_test(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
+    sqlx::query("select devart.test_model($1)")
+        .bind(id)
+        .execute(db)
+        .await
+        .map(drop)
+}
+
+/// The result of a model's latest test, once it has ended.
+pub async fn test_result(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<ModelTest>> {
+    sqlx::query_as(TEST_RESULT)
+        .bind(id)
+        .fetch_optional(db)
+        .await
+}
+
+/// Copies the catalog's prices to all models.
+pub async fn update_prices(
+    db: &mut PgConnection,
+    update: &PriceUpdate,
+) -> sqlx::Result<Vec<PriceChange>> {
+    sqlx::query_as("select * from devart.update_model_prices($1, $2)")
+        .bind(update.catalog.as_ref().map(Json))
+        .bind(update.dry_run)
+        .fetch_all(db)
+        .await
+}
+
+/// The gateway at `url`, as the running processes report it.
+pub async fn address(db: &mut PgConnection, url: Option<String>) -> sqlx::Result<GatewayAddress> {
+    let online = "select exists (select from devart.gateways where online_until > now())";
+    Ok(GatewayAddress {
+        url,
+        online: sqlx::query_scalar(online).fetch_one(&mut *db).await?,
+        providers: sqlx::query_as(PROVIDERS).fetch_all(db).await?,
+    })
 }
 
 /// Catalog entries whose model's name contains `search`; OpenAI's and Anthropic's first.

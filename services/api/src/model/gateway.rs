@@ -1,6 +1,7 @@
 //! Models, the price catalog, and the way to the gateway.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
@@ -36,6 +37,64 @@ pub struct Model {
     pub cached_input_price: Option<Usd>,
     pub cache_write_price: Option<Usd>,
     pub created_at: Timestamp,
+    /// It serves all names that match, each at its catalog price. The prices here are the highest.
+    pub is_pattern: bool,
+    pub health: ModelHealth,
+    /// Kept after the model recovers.
+    pub last_error: Option<String>,
+    pub last_error_at: Option<Timestamp>,
+}
+
+/// Whether a model works, judging by its latest call.
+#[derive(Debug, Serialize, sqlx::Type, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[sqlx(type_name = "text", rename_all = "snake_case")]
+pub enum ModelHealth {
+    Ok,
+    Untested,
+    Failing,
+    /// No running gateway has its provider.
+    NoProvider,
+    NoGateway,
+}
+
+/// The result of one small call.
+#[derive(Debug, Default, Serialize, FromRow, ToSchema)]
+pub struct ModelTest {
+    pub ok: bool,
+    pub error: Option<String>,
+    /// Null if no call was sent.
+    pub call_id: Option<Uuid>,
+    pub cost_usd: Option<Usd>,
+    pub duration_ms: Option<i32>,
+}
+
+/// A request to copy the catalog's prices to all models.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PriceUpdate {
+    /// Newer entries to load first, with the columns of `devart.model_catalog`.
+    pub catalog: Option<Vec<Value>>,
+    /// Only list the differences.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// A price that differed from the catalog's, per million tokens or per thousand searches.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct PriceChange {
+    pub model: String,
+    pub unit: String,
+    pub old_price: Option<Usd>,
+    pub new_price: Usd,
+    /// An admin set the old price, so it is kept.
+    pub is_override: bool,
+}
+
+/// The prices that differed from the catalog's.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PriceChanges {
+    pub items: Vec<PriceChange>,
 }
 
 /// A model to add or change. Prices are US dollars per million tokens. Omitted fields are
@@ -114,6 +173,18 @@ pub struct CatalogFilter {
 pub struct GatewayAddress {
     /// Without `/v1`. Null: `GATEWAY_URL` is not set.
     pub url: Option<String>,
+    /// Whether a gateway has reported in the last 30 seconds.
+    pub online: bool,
+    pub providers: Vec<GatewayProvider>,
+}
+
+/// A provider of a running gateway.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct GatewayProvider {
+    pub name: String,
+    /// `openai` or `anthropic`.
+    pub kind: String,
+    pub has_key: bool,
 }
 
 /// The lease that a gateway token is for.
@@ -137,4 +208,5 @@ impl Validate for NewModel {
     }
 }
 
+impl Validate for PriceUpdate {}
 impl Validate for GatewayTokenRequest {}

@@ -26,7 +26,7 @@ pub enum ModelCallOutcome {
     Disconnected,
     /// The gateway died. The hold is presumed spent.
     Lost,
-    /// Over budget. The provider was not called.
+    /// devart refused it, for the reason in `error`. The provider was not called.
     Refused,
 }
 
@@ -37,18 +37,19 @@ pub struct ModelCall {
     pub task_id: Option<Uuid>,
     pub task_title: Option<String>,
     pub attempt: Option<i32>,
-    pub agent_id: Uuid,
+    /// Null for the test of a model.
+    pub agent_id: Option<Uuid>,
     /// The agent's name.
     pub agent: Option<String>,
     /// `chat`, `responses`, `messages` or `embeddings`.
     pub route: String,
     pub model_asked: String,
     pub model_used: String,
-    /// Of the model used.
-    pub service_id: Uuid,
+    /// Of the model used. Null if the model is unknown.
+    pub service_id: Option<Uuid>,
     pub streamed: bool,
     pub outcome: ModelCallOutcome,
-    /// An earlier attempt's stored response was returned, for free.
+    /// An earlier call's stored response was returned, for free.
     pub replayed: bool,
     pub replay_of: Option<Uuid>,
     /// Disjoint units, such as `input_token`, `cached_input_token` and `output_token`.
@@ -65,7 +66,7 @@ pub struct ModelCall {
     pub output_cap: Option<i32>,
     /// The reply ended at a cap that the gateway had set or lowered.
     pub cut_by_cap: bool,
-    /// The provider's.
+    /// The provider's, or the gateway's for a refusal.
     pub status_code: Option<i32>,
     pub error: Option<String>,
     pub first_byte_ms: Option<i32>,

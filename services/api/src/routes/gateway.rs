@@ -1,5 +1,7 @@
 //! Models, the price catalog, and the way to the gateway.
 
+use std::time::{Duration, Instant};
+
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -17,16 +19,22 @@ use crate::http::url::{Id, UrlQuery};
 use crate::intake::body::{JsonBody, NoBody};
 use crate::model::gateway::{
     Catalog, CatalogFilter, GatewayAccess, GatewayAddress, GatewayTokenRequest, Model, ModelFilter,
-    NewModel,
+    ModelTest, NewModel, PriceChanges, PriceUpdate,
 };
 use crate::model::service::ServiceRef;
 use crate::openapi::Problems;
 use crate::state::AppState;
 
+/// Shorter than the timeouts of the CLI and of common proxies.
+const TEST_TIMEOUT: Duration = Duration::from_secs(25);
+const TEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
+
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .routes(routes!(list, add))
         .routes(routes!(remove))
+        .routes(routes!(test))
+        .routes(routes!(update_prices))
         .routes(routes!(catalog))
         .routes(routes!(address))
         .routes(routes!(access))
@@ -79,6 +87,50 @@ async fn remove(model: ServiceRef, change: Change<NoBody>) -> ApiResult<Response
         .await
 }
 
+/// Test a model
+///
+/// Admins only. A gateway makes one small call, which is charged and has no fallback. The status is
+/// 200 even if the model fails.
+#[utoipa::path(
+    post, path = "/api/models/{id}/test", tag = "models",
+    params(("id" = String, Path, description = "The model's id or name")),
+    responses((status = 200, body = ModelTest), Problems),
+)]
+async fn test(model: ServiceRef, session: Session) -> ApiResult<Json<ModelTest>> {
+    let id = model.id(&session).await?;
+    let mut transaction = session.begin().await?;
+    data::gateway::request_test(&mut transaction, id).await?;
+    transaction.commit().await?;
+    let started = Instant::now();
+    while started.elapsed() < TEST_TIMEOUT {
+        let result = data::gateway::test_result(&mut *session.begin().await?, id).await?;
+        match result {
+            Some(result) => return Ok(Json(result)),
+            None => tokio::time::sleep(TEST_POLL_INTERVAL).await,
+        }
+    }
+    Ok(Json(ModelTest {
+        error: Some("The gateway did not finish the test in time. See its log.".to_owned()),
+        ..ModelTest::default()
+    }))
+}
+
+/// Update the prices of models
+///
+/// Admins only. Copies the catalog's prices to all models, and keeps overrides.
+#[utoipa::path(
+    post, path = "/api/model-prices", tag = "models", request_body = PriceUpdate,
+    responses((status = 200, body = PriceChanges), Problems),
+)]
+async fn update_prices(change: Change<PriceUpdate>) -> ApiResult<Response> {
+    change
+        .run(async |db, update| {
+            let items = data::gateway::update_prices(db, &update).await?;
+            Reply::ok(&PriceChanges { items })
+        })
+        .await
+}
+
 /// Search the price catalog
 ///
 /// List prices from the genai-prices project. Models of OpenAI and Anthropic come first.
@@ -95,7 +147,7 @@ async fn catalog(
     Ok(Json(Catalog { items }))
 }
 
-/// Get the gateway's address
+/// Get the gateway's address and providers
 #[utoipa::path(
     get, path = "/api/gateway", tag = "models",
     responses((status = 200, body = GatewayAddress), Problems),
@@ -104,9 +156,11 @@ async fn address(
     State(state): State<AppState>,
     session: Session,
 ) -> ApiResult<Json<GatewayAddress>> {
-    data::gateway::check_session(&mut *session.begin().await?).await?;
-    let url = state.gateway_url.clone();
-    Ok(Json(GatewayAddress { url }))
+    let mut db = session.begin().await?;
+    data::gateway::check_session(&mut db).await?;
+    Ok(Json(
+        data::gateway::address(&mut db, state.gateway_url.clone()).await?,
+    ))
 }
 
 /// Get a task's access to the gateway

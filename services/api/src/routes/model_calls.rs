@@ -47,6 +47,6 @@ async fn list(
 )]
 async fn get(session: Session, Id(id): Id) -> ApiResult<Json<ModelCallDetail>> {
     let call = data::model_calls::get(&mut *session.begin().await?, id).await?;
-    let missing = || ApiError::not_found(format!("there is no model call {id}"));
+    let missing = || ApiError::not_found(format!("no model call has the id {id}"));
     call.map(Json).ok_or_else(missing)
 }

@@ -1,7 +1,9 @@
 //! Sending an admitted call to its provider, and turning what comes back into an outcome.
 
+mod edits;
 mod stream;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -14,12 +16,15 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
+use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
 use crate::providers::{self, Provider};
-use crate::endpoint::Endpoint;
 use crate::settlement::Held;
+use crate::state::Gateway;
 use crate::{estimate, wire};
+use edits::Edits;
+use stream::Opened;
 pub use stream::Stream;
 
 /// A response is held in memory, so a provider that never ends one is cut off.
@@ -56,21 +61,29 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
     let provider = gateway.providers.get(&held.admission.provider);
     let provider = provider.expect("the database admits only the providers that it was told");
     let unwanted = call.caller.task_id.map(|_| held.flight.unwanted.clone());
+    let (call_id, model) = (held.admission.call_id, held.admission.model.clone());
     let received = tokio::select! {
         received = receive(call, &mut held, provider) => received,
-        () = abandoned(client.closed(), unwanted.as_ref()) => {
+        () = abandoned(client.closed(), unwanted.as_ref(), &gateway, call_id) => {
             let ending = held.billed(DISCONNECTED, &Value::Null, 0);
             held.finish(ending).await;
             return Relayed::Abandoned;
         }
     };
     let route = call.request.route;
-    let (call_id, model) = (held.admission.call_id, held.admission.model.clone());
     let (ending, mut response, try_fallback) = match received {
-        Received::Stream(upstream) => {
-            let mut headers = passed_back(upstream.headers());
+        Received::Stream(opened) if opened.begins_with_error => {
+            let (ending, events) = opened.failure(provider);
+            (
+                ending,
+                (passed_back(opened.upstream.headers()), Body::from(events)).into_response(),
+                true,
+            )
+        }
+        Received::Stream(opened) => {
+            let mut headers = passed_back(opened.upstream.headers());
             label(&mut headers, call_id, &model, None);
-            let (body, stream) = Stream::open(held, upstream, unwanted);
+            let (body, stream) = Stream::open(held, *opened, unwanted);
             return Relayed::Stream((headers, body).into_response(), Box::new(stream));
         }
         Received::Whole(whole) => whole.judge(&held, provider),
@@ -101,17 +114,27 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
 }
 
 /// Resolves when nobody needs the response any more. A task's call (`unwanted` is given) outlives
-/// its client, since the next attempt will be replayed from it.
-async fn abandoned(client_left: impl Future<Output = ()>, unwanted: Option<&CancellationToken>) {
+/// its client, since a retry or the next attempt will be replayed from it.
+async fn abandoned(
+    client_left: impl Future<Output = ()>,
+    unwanted: Option<&CancellationToken>,
+    gateway: &Arc<Gateway>,
+    call_id: Uuid,
+) {
     client_left.await;
     if let Some(unwanted) = unwanted {
+        // In a task of its own, since this future is dropped when the call ends.
+        let store = gateway.store.clone();
+        gateway
+            .tasks
+            .spawn(async move { store.note_client_left(call_id).await });
         unwanted.cancelled().await;
     }
 }
 
 /// What a provider sent.
 enum Received {
-    Stream(reqwest::Response),
+    Stream(Box<Opened>),
     Whole(Whole),
     /// No response, and why.
     Nothing(String),
@@ -120,9 +143,25 @@ enum Received {
 }
 
 async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received {
-    let (request, admission) = (&call.request, &held.admission);
-    let is_openai = provider.is_openai_itself();
-    let body = request.for_provider(&admission.upstream, admission.output_cap, is_openai);
+    let admission = held.admission.clone();
+    let mut edits = Edits::new(&call.request, &admission, provider);
+    loop {
+        let received = send(call, held, provider, edits.body()).await;
+        match &received {
+            Received::Whole(whole)
+                if matches!(whole.status.as_u16(), 400 | 422) && edits.adjust(&whole.body) =>
+            {
+                continue;
+            }
+            Received::Stream(_) => edits.accepted(),
+            _ => (),
+        }
+        return received;
+    }
+}
+
+async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) -> Received {
+    let request = &call.request;
     let (query, headers) = (call.query.as_deref(), call.headers.clone());
     let upstream = match provider.post(request.route, query, headers, body).await {
         Ok(upstream) => upstream,
@@ -135,7 +174,10 @@ async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received 
     let is_stream = content_type.is_some_and(|it| it.as_bytes().starts_with(b"text/event-stream"));
     let is_success = upstream.status().is_success();
     if is_stream && is_success {
-        return Received::Stream(upstream);
+        return match Opened::peek(upstream, held).await {
+            Ok(opened) => Received::Stream(Box::new(opened)),
+            Err(error) => Received::Part(0, providers::cause(error)),
+        };
     }
     match Whole::read(upstream, || held.note_byte()).await {
         Ok(whole) => Received::Whole(whole),
@@ -201,26 +243,35 @@ impl Whole {
             defer_seconds: is_limited.then(|| failure.retry_after().as_secs_f64()),
             ..Ending::default()
         };
-        let try_fallback = is_limited || failure.status.is_server_error();
+        let try_fallback = is_limited || !failure.status.is_client_error();
         (ending, failure.into_response(), try_fallback)
     }
 
     /// Without the provider's key; and in the route's error format if it is not JSON, as a proxy's
-    /// error page is not.
+    /// error page is not, or a 401, which a client would take to be about its own key.
     pub fn sanitized(mut self, route: Endpoint, provider: &Provider) -> Self {
         self.body = provider.redact(&self.body);
-        if !wire::parse(&self.body).is_object() {
-            let excerpt: String = self.body.chars().take(200).collect();
-            let (name, status) = (&provider.name, self.status);
-            let message = format!("The provider {name} answered {status}: {}", excerpt.trim());
+        let (parsed, status) = (wire::parse(&self.body), self.status);
+        let error = if status == StatusCode::UNAUTHORIZED {
+            let (problem, said) = (provider.key_problem(), error_message(&self.body));
+            let message = format!("{problem} The provider said: {said}");
+            GatewayError::new(status, "provider_key_rejected", message)
+        } else if parsed.is_object() || (parsed.is_array() && !status.is_success()) {
+            return self;
+        } else {
+            let (name, text): (_, String) =
+                (&provider.name, self.body.chars().take(8000).collect());
             if !status.is_client_error() && !status.is_server_error() {
                 self.status = StatusCode::BAD_GATEWAY;
             }
-            let error = GatewayError::new(self.status, "provider_error", message);
-            self.body = error.body(route).to_string();
-            let json = HeaderValue::from_static("application/json");
-            self.headers.insert(CONTENT_TYPE, json);
-        }
+            let message = format!("The provider {name} responded {status}: {}", text.trim());
+            GatewayError::new(self.status, "provider_error", message)
+        };
+        self.body = error.body(route).to_string();
+        self.headers
+            .insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        self.headers
+            .insert("x-devart-error", HeaderValue::from_static(error.code));
         self
     }
 
@@ -240,11 +291,20 @@ impl IntoResponse for Whole {
 }
 
 /// The message in a provider's error, or else all of it.
-fn error_message(json: &str) -> String {
+pub fn error_message(json: &str) -> String {
     let parsed = wire::parse(json);
-    let places = [&parsed["error"], &parsed["response"]["error"], &parsed];
+    let places = [
+        &parsed["error"],
+        &parsed["response"]["error"],
+        &parsed[0]["error"],
+        &parsed,
+    ];
     let message = places.iter().find_map(|it| it["message"].as_str());
-    message.unwrap_or(json).to_owned()
+    // OpenRouter's message says only that its own provider failed.
+    match (message, parsed["error"]["metadata"]["raw"].as_str()) {
+        (Some(message), Some(cause)) => format!("{message}: {cause}"),
+        _ => message.unwrap_or(json).to_owned(),
+    }
 }
 
 fn passed_back(headers: &HeaderMap) -> HeaderMap {

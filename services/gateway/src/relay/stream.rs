@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{LARGEST_RESPONSE, abandoned, error_message};
 use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
-use crate::providers;
+use crate::providers::{self, Provider};
 use crate::settlement::Held;
 use crate::sse::{self, Splitter};
 use crate::wire::{self, Event, Reply};
@@ -20,6 +20,64 @@ const BUFFERED_CHUNKS: usize = 8;
 
 /// How long a provider may take to end its body after the last event.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How long the head of a response is held back for the first event.
+const FIRST_EVENT_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A longer stream is replayed from its assembled response.
+const LARGEST_STORED: usize = 16 * 1024 * 1024;
+
+/// A stream that has been read up to its first event, so that an error can still go to a fallback.
+pub(super) struct Opened {
+    pub upstream: reqwest::Response,
+    pub begins_with_error: bool,
+    read: Vec<u8>,
+    first_data: String,
+}
+
+impl Opened {
+    pub async fn peek(mut upstream: reqwest::Response, held: &mut Held) -> reqwest::Result<Self> {
+        let (mut read, mut splitter) = (Vec::new(), Splitter::default());
+        let first = tokio::time::timeout(FIRST_EVENT_TIMEOUT, async {
+            while read.len() < LARGEST_STORED
+                && let Some(chunk) = upstream.chunk().await?
+            {
+                held.note_byte();
+                read.extend_from_slice(&chunk);
+                splitter.push(&chunk);
+                let mut data =
+                    std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it));
+                if let Some(data) = data.find(|it| !it.is_empty()) {
+                    return Ok(data);
+                }
+            }
+            reqwest::Result::Ok(sse::data(&splitter.rest()))
+        });
+        let first_data = first.await.ok().transpose()?.unwrap_or_default();
+        Ok(Self {
+            begins_with_error: Reply::new(held.request.route).push(&first_data) == Event::Error,
+            upstream,
+            read,
+            first_data,
+        })
+    }
+
+    /// The ending of a stream that begins with an error, and its events for the client.
+    pub fn failure(&self, provider: &Provider) -> (Ending, String) {
+        let error = provider.redact(&self.first_data);
+        let ending = Ending {
+            outcome: PROVIDER_ERROR,
+            status_code: Some(200),
+            error: Some(error_message(&error)),
+            response: Some(error),
+            ..Ending::default()
+        };
+        (
+            ending,
+            provider.redact(&String::from_utf8_lossy(&self.read)),
+        )
+    }
+}
 
 /// Why a stream ended.
 enum End {
@@ -38,21 +96,27 @@ pub struct Stream {
     client: mpsc::Sender<io::Result<Bytes>>,
     unwanted: Option<CancellationToken>,
     reply: Reply,
+    /// What was read before the stream was passed on.
+    peeked: Option<Bytes>,
+    /// The events so far, if the call can be replayed.
+    events: Option<Vec<u8>>,
 }
 
 impl Stream {
     /// The body of the client's response, and the stream that fills it.
     pub(super) fn open(
         held: Held,
-        upstream: reqwest::Response,
+        opened: Opened,
         unwanted: Option<CancellationToken>,
     ) -> (Body, Self) {
         let (client, mut chunks) = mpsc::channel(BUFFERED_CHUNKS);
         let body = futures::stream::poll_fn(move |context| chunks.poll_recv(context));
         let stream = Self {
             reply: Reply::new(held.request.route),
+            peeked: Some(opened.read.into()),
+            events: unwanted.as_ref().map(|_| Vec::new()),
             held,
-            upstream,
+            upstream: opened.upstream,
             client,
             unwanted,
         };
@@ -63,9 +127,10 @@ impl Stream {
     /// that has the whole response finds the call in the ledger.
     pub async fn pump(mut self) {
         let (client, unwanted) = (self.client.clone(), self.unwanted.clone());
+        let (gateway, call_id) = (self.held.gateway.clone(), self.held.admission.call_id);
         let end = tokio::select! {
             end = self.read() => end,
-            () = abandoned(client.closed(), unwanted.as_ref()) => End::Abandoned,
+            () = abandoned(client.closed(), unwanted.as_ref(), &gateway, call_id) => End::Abandoned,
         };
         let (held, mut upstream) = (self.held, Some(self.upstream));
         if !matches!(end, End::Complete(_)) {
@@ -75,11 +140,16 @@ impl Stream {
         let (tokens, response) = (self.reply.output.tokens(), self.reply.finish());
         let billed = |outcome| held.billed(outcome, &wire::parse(&response), tokens);
         let (mut ending, last) = match end {
-            End::Complete(event) => (billed(SUCCEEDED), Some(Ok(event))),
+            End::Complete(event) => {
+                let mut ending = billed(SUCCEEDED);
+                let events = self.events.and_then(|it| String::from_utf8(it).ok());
+                ending.stream = events.filter(|it| !it.contains('\0'));
+                (ending, Some(Ok(event)))
+            }
             End::Abandoned => (billed(DISCONNECTED), None),
             End::Cut(cause) => {
                 let mut ending = billed(INTERRUPTED);
-                ending.error = Some(format!("the provider's stream was cut: {cause}"));
+                ending.error = Some(format!("the provider's stream was interrupted: {cause}"));
                 (ending, Some(Err(io::Error::other(cause))))
             }
             End::Failed(event) => {
@@ -91,12 +161,17 @@ impl Stream {
                     ending = Ending::default();
                     ending.outcome = PROVIDER_ERROR;
                 }
-                ending.error = Some(error_message(&sse::data(event.as_bytes())));
+                let data = sse::data(event.as_bytes());
+                let (mut partial, error) = (wire::parse(&response), wire::parse(&data));
+                let inner = error.get("error").or(error.pointer("/response/error"));
+                partial["error"] = inner.unwrap_or(&error).clone();
+                ending.response = Some(partial.to_string());
+                ending.error = Some(error_message(&data));
                 (ending, Some(Ok(event.into())))
             }
         };
         ending.status_code = Some(200);
-        ending.response = Some(response);
+        ending.response.get_or_insert(response);
         held.finish(ending).await;
         if let Some(last) = last {
             let _ = client.send(last).await;
@@ -111,7 +186,11 @@ impl Stream {
     async fn read(&mut self) -> End {
         let (mut splitter, mut bytes) = (Splitter::default(), 0);
         loop {
-            let chunk = match self.upstream.chunk().await {
+            let chunk = match self.peeked.take().filter(|it| !it.is_empty()) {
+                Some(peeked) => Ok(Some(peeked)),
+                None => self.upstream.chunk().await,
+            };
+            let chunk = match chunk {
                 Ok(Some(chunk)) => chunk,
                 Ok(None) => return self.end_of_body(splitter.rest()),
                 Err(error) => return End::Cut(providers::cause(error)),
@@ -126,6 +205,7 @@ impl Stream {
             while end.is_none()
                 && let Some(event) = splitter.next_event()
             {
+                self.keep(&event);
                 match self.reply.push(&sse::data(&event)) {
                     Event::End => end = Some(End::Complete(event)),
                     Event::Error => end = Some(End::Failed(event)),
@@ -144,7 +224,16 @@ impl Stream {
         }
     }
 
+    fn keep(&mut self, event: &[u8]) {
+        self.events
+            .take_if(|it| it.len() + event.len() > LARGEST_STORED);
+        if let Some(events) = &mut self.events {
+            events.extend_from_slice(event);
+        }
+    }
+
     fn end_of_body(&mut self, rest: Bytes) -> End {
+        self.keep(&rest);
         match self.reply.push(&sse::data(&rest)) {
             Event::End => End::Complete(rest),
             Event::Error => End::Failed(rest),

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::{Assembler, Event, Object, Output, merge, overwrite, take_object, take_objects};
+use super::{Assembler, Event, Object, Output, merge, overwrite, raise, take_object, take_objects};
 use crate::sse;
 
 /// A completion that is being assembled.
 #[derive(Default)]
 pub struct Completion {
     head: Object,
+    usage: Object,
     choices: BTreeMap<u64, Object>,
 }
 
@@ -19,8 +20,10 @@ impl Assembler for Completion {
         let choices = take_objects(&mut chunk, "choices");
         let has_usage = chunk.get("usage").is_some_and(Value::is_object);
         let is_only_usage = has_usage && choices.is_empty();
+        raise(&mut self.usage, take_object(&mut chunk, "usage"));
         overwrite(&mut self.head, chunk);
         for mut choice in choices {
+            raise(&mut self.usage, take_object(&mut choice, "usage"));
             let index = choice.get("index").and_then(Value::as_u64);
             let whole = self.choices.entry(index.unwrap_or(0)).or_default();
             let delta = Value::from(take_object(&mut choice, "delta"));
@@ -51,6 +54,9 @@ impl Assembler for Completion {
                 call.remove("index");
             }
             choice.insert("message".to_owned(), message.into());
+        }
+        if !self.usage.is_empty() {
+            self.head.insert("usage".to_owned(), self.usage.into());
         }
         self.head.remove("obfuscation");
         let mut completion = Value::from(self.head);

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use super::{Assembler, Event, Object, Output, merge, overwrite, take_object, take_objects};
+use super::{Assembler, Event, Object, Output, merge, overwrite, raise, take_object, take_objects};
 use crate::sse;
 
 /// The members of blocks that arrive as deltas of the type `<member>_delta`.
@@ -46,7 +46,7 @@ impl Assembler for Message {
                 merge(self.blocks.entry(index).or_default(), delta);
             }
             "message_delta" => {
-                overwrite(&mut self.usage, take_object(&mut event, "usage"));
+                raise(&mut self.usage, take_object(&mut event, "usage"));
                 overwrite(&mut self.head, take_object(&mut event, "delta"));
                 overwrite(&mut self.head, event);
             }

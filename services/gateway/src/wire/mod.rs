@@ -7,9 +7,9 @@ mod responses;
 
 use serde_json::{Map, Value};
 
-use crate::estimate;
 use crate::endpoint::Endpoint;
 use crate::usage::items;
+use crate::{estimate, sse};
 
 type Object = Map<String, Value>;
 
@@ -137,6 +137,19 @@ pub fn as_stream(route: Endpoint, response: &str, wants_usage: bool) -> String {
     }
 }
 
+/// A stored stream as a client gets it: without the usage that only the gateway asked for.
+pub fn for_client(route: Endpoint, stream: String, wants_usage: bool) -> String {
+    if route != Endpoint::Chat || wants_usage {
+        return stream;
+    }
+    let (mut reply, mut splitter) = (Reply::new(route), sse::Splitter::default());
+    splitter.push(stream.as_bytes());
+    let mut events: Vec<_> = std::iter::from_fn(|| splitter.next_event()).collect();
+    events.retain(|event| reply.push(&sse::data(event)) != Event::OnlyUsage);
+    events.push(splitter.rest());
+    String::from_utf8_lossy(&events.concat()).into_owned()
+}
+
 /// Whether a response ended because it reached its output cap.
 pub fn reached_cap(response: &Value) -> bool {
     items(&response["choices"]).any(|choice| choice["finish_reason"] == "length")
@@ -179,6 +192,18 @@ fn overwrite(object: &mut Object, newer: Object) {
     }
 }
 
+/// Updates usage with a later report. Counts never fall: some providers repeat them as 0.
+fn raise(usage: &mut Object, newer: Object) {
+    for (name, new) in newer {
+        match (usage.entry(name).or_insert(Value::Null), new) {
+            (_, Value::Null) => (),
+            (Value::Object(old), Value::Object(new)) => raise(old, new),
+            (Value::Number(old), Value::Number(new)) if new.as_f64() < old.as_f64() => (),
+            (old, new) => *old = new,
+        }
+    }
+}
+
 /// Adds a delta to what came before: texts and lists grow, and items with the same `index` merge.
 fn merge(object: &mut Object, delta: Object) {
     for (name, new) in delta {
@@ -199,9 +224,21 @@ fn merge(object: &mut Object, delta: Object) {
     }
 }
 
+/// A tool call with a name and a new id is a new call, even if the provider repeats an index or
+/// sends none. Other pieces continue the call with their id, or else the latest with their index.
 fn merge_item(list: &mut Vec<Value>, item: Value) {
-    let index = item.get("index").filter(|it| it.is_number());
-    let same = index.and_then(|index| list.iter().position(|it| it["index"] == *index));
+    let is_given = |text: &Value| text.as_str().is_some_and(|it| !it.is_empty());
+    let (index, id) = (&item["index"], &item["id"]);
+    let is_named = is_given(&item["function"]["name"]);
+    let with_id = list
+        .iter()
+        .rposition(|it| is_given(id) && it["id"] == *id && it["index"] == *index);
+    let latest = list.iter().rposition(|it| it["index"] == *index);
+    let same = match item["function"].is_object() {
+        true if is_named && (is_given(id) || index.is_null()) => with_id,
+        true => with_id.or(latest),
+        false => latest.filter(|_| index.is_number()),
+    };
     match (same.and_then(|at| list[at].as_object_mut()), item) {
         (Some(old), Value::Object(new)) => merge(old, new),
         (_, item) => list.push(item),
@@ -213,7 +250,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::sse;
 
     /// Streams a response and assembles it again.
     fn round_trip(route: Endpoint, response: &str) -> String {

@@ -3,6 +3,8 @@
 
 mod reply;
 mod script;
+mod strict;
+mod tool_plan;
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -49,6 +51,9 @@ pub struct Received {
 struct Log {
     served: Served,
     latest: Option<Received>,
+    is_strict: bool,
+    refusals: u64,
+    next_body: Option<String>,
 }
 
 type Shared = Arc<Mutex<Log>>;
@@ -85,6 +90,21 @@ impl MockProvider {
         lock(&self.log).served
     }
 
+    /// From now on it refuses what real providers refuse (`strict.rs`).
+    pub fn be_strict(&self) {
+        lock(&self.log).is_strict = true;
+    }
+
+    /// How many requests the strict mode has refused.
+    pub fn refusals(&self) -> u64 {
+        lock(&self.log).refusals
+    }
+
+    /// Sets the body of the next response: a JSON object, or else a stream of events.
+    pub fn respond_once(&self, body: String) {
+        lock(&self.log).next_body = Some(body);
+    }
+
     /// The latest request.
     pub fn latest(&self) -> Option<Received> {
         lock(&self.log).latest.clone()
@@ -112,9 +132,22 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     let input_tokens = body.len().div_ceil(4) as u64;
     let (path, script) = (uri.path().to_owned(), Script::of(&request));
     let failure = script.status.map(|status| failure(status, &headers));
+    let is_strict = script.is_strict || lock(&log).is_strict;
+    let refusal = is_strict
+        .then(|| strict::refusal(&path, &headers, &request, input_tokens))
+        .flatten();
+    lock(&log).refusals += u64::from(refusal.is_some());
     lock(&log).latest = Some(Received { uri, headers, body });
-    if let Some(failure) = failure {
+    if let Some(failure) = refusal.or(failure) {
         return failure;
+    }
+    if let Some(body) = lock(&log).next_body.take() {
+        let kind = if body.starts_with('{') {
+            "application/json"
+        } else {
+            "text/event-stream"
+        };
+        return ([(header::CONTENT_TYPE, kind)], body).into_response();
     }
     let format = match path.as_str() {
         "/v1/chat/completions" => Format::Chat,
@@ -179,7 +212,7 @@ fn failure(status: StatusCode, headers: &HeaderMap) -> Response {
     let key = headers.get("x-api-key").or(headers.get("authorization"));
     let message = match (status, key.and_then(|it| it.to_str().ok())) {
         (StatusCode::UNAUTHORIZED, Some(key)) => format!("Incorrect API key provided: {key}"),
-        _ => format!("The mock provider was asked to answer {status}"),
+        _ => format!("The mock provider was asked to respond {status}"),
     };
     let error = json!({"type": "error", "error": {"type": "mock_error", "message": message}});
     let retry_after = (status == StatusCode::TOO_MANY_REQUESTS).then_some([("retry-after", "30")]);

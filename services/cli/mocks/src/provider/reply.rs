@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::script::{Script, last_message};
+use super::tool_plan::{self, Turn};
 
 const DEFAULT_TEXT: &str = "This is a mock reply. Add a real model with: devart model add";
 
@@ -30,6 +31,8 @@ pub struct Reply {
     tool: Option<String>,
     /// The Responses API can group tools in namespaces.
     namespace: Option<Value>,
+    /// Makes the id of each tool call in a conversation unique.
+    earlier_calls: usize,
     words: Vec<String>,
     is_capped: bool,
     input_tokens: u64,
@@ -38,14 +41,7 @@ pub struct Reply {
 
 impl Reply {
     pub fn to(request: &Value, format: Format, input_tokens: u64, script: Script) -> Self {
-        let is_scripted = script.say.is_some() || script.tokens.is_some();
-        let tool = tool_to_call(request, &script.tool).filter(|_| !is_scripted);
-        let text = match (&script.say, script.tokens, &tool) {
-            (Some(text), _, _) => text.clone(),
-            (_, Some(tokens), _) => "word ".repeat(tokens as usize),
-            (_, _, Some((_, arguments, _))) => arguments.to_string(),
-            _ => structured(request).map_or(DEFAULT_TEXT.to_owned(), |it| it.to_string()),
-        };
+        let (tool, text) = content(request, &script);
         let mut words: Vec<String> = text.split_inclusive(' ').map(str::to_owned).collect();
         let caps = ["max_tokens", "max_completion_tokens", "max_output_tokens"];
         let cap = caps.iter().find_map(|name| request[name].as_u64());
@@ -56,6 +52,7 @@ impl Reply {
             script,
             format,
             model: request["model"].clone(),
+            earlier_calls: tool_plan::results(request),
             namespace: tool.as_ref().and_then(|it| it.2.clone()),
             tool: tool.map(|(name, ..)| name),
             words,
@@ -105,7 +102,7 @@ impl Reply {
             (Format::Chat, None) => json!({"role": "assistant", "content": text}),
             (Format::Chat, Some(name)) => {
                 json!({"role": "assistant", "content": null, "tool_calls": [
-                    {"id": "call_mock", "type": "function", "function": {"name": name, "arguments": text}},
+                    {"id": self.id("call"), "type": "function", "function": {"name": name, "arguments": text}},
                 ]})
             }
             (Format::Responses, None) => json!({
@@ -114,8 +111,8 @@ impl Reply {
             }),
             (Format::Responses, Some(name)) => {
                 let mut call = json!({
-                    "type": "function_call", "id": "fc_mock", "call_id": "call_mock", "name": name,
-                    "arguments": text, "status": "completed",
+                    "type": "function_call", "id": self.id("fc"), "call_id": self.id("call"),
+                    "name": name, "arguments": text, "status": "completed",
                 });
                 if let Some(namespace) = &self.namespace {
                     call["namespace"] = namespace.clone();
@@ -124,10 +121,14 @@ impl Reply {
             }
             (Format::Messages, None) => json!({"type": "text", "text": text}),
             (Format::Messages, Some(name)) => json!({
-                "type": "tool_use", "id": "toolu_mock", "name": name,
+                "type": "tool_use", "id": self.id("toolu"), "name": name,
                 "input": text.parse().unwrap_or(json!({})),
             }),
         }
+    }
+
+    fn id(&self, prefix: &str) -> String {
+        format!("{prefix}_mock{}", self.earlier_calls)
     }
 
     fn reason(&self) -> &'static str {
@@ -203,7 +204,7 @@ impl Reply {
                 "content_index": 0, "delta": word, "logprobs": [],
             }),
             (Format::Responses, true) => json!({
-                "type": "response.function_call_arguments.delta", "item_id": "fc_mock",
+                "type": "response.function_call_arguments.delta", "item_id": self.id("fc"),
                 "output_index": 0, "delta": word,
             }),
             (Format::Messages, false) => of_block(json!({"type": "text_delta", "text": word})),
@@ -284,20 +285,45 @@ impl Reply {
     }
 }
 
-/// The name, arguments and namespace of the first tool whose name ends with `wanted`, unless the
-/// last message is a tool's result.
-fn tool_to_call(request: &Value, wanted: &str) -> Option<(String, Value, Option<Value>)> {
-    let last = last_message(request);
-    let is_result = last["role"] == "tool"
-        || last["type"] == "function_call_output"
-        || last["content"][0]["type"] == "tool_result";
-    let offered = request["tools"].as_array().filter(|_| !is_result)?;
+/// A tool's name, its smallest arguments, and its namespace.
+type Tool = (String, Value, Option<Value>);
+
+/// The tool to call, if any, and its arguments or the reply's text.
+fn content(request: &Value, script: &Script) -> (Option<Tool>, String) {
+    match (tool_plan::next_turn(request), &script.say, script.tokens) {
+        (Some(Turn::Call { tool, arguments }), ..) => {
+            // Some clients prefix the names of a server's tools.
+            let offered = find_tool(request, |it| it == tool)
+                .or_else(|| find_tool(request, |it| it.ends_with(&tool)));
+            (offered.or(Some((tool, Value::Null, None))), arguments)
+        }
+        (Some(Turn::Quote(text)), ..) => (None, text),
+        (_, Some(text), _) => (None, text.clone()),
+        (_, _, Some(tokens)) => (None, "word ".repeat(tokens as usize)),
+        _ => {
+            let tool = find_tool(request, |it| it.ends_with(&script.tool));
+            let tool = tool.filter(|_| !tool_plan::is_result(last_message(request)));
+            let json = tool
+                .as_ref()
+                .map(|it| it.1.clone())
+                .or_else(|| structured(request));
+            (
+                tool,
+                json.map_or(DEFAULT_TEXT.to_owned(), |it| it.to_string()),
+            )
+        }
+    }
+}
+
+/// The first of the request's tools with such a name.
+fn find_tool(request: &Value, is_wanted: impl Fn(&str) -> bool) -> Option<Tool> {
+    let offered = request["tools"].as_array()?;
     let mut tools = offered.iter().flat_map(|it| match it["tools"].as_array() {
         Some(group) => group.iter().map(|tool| (tool, it.get("name"))).collect(),
         None => vec![(it.get("function").unwrap_or(it), None)],
     });
     let (tool, namespace) =
-        tools.find(|(it, _)| it["name"].as_str().unwrap_or_default().ends_with(wanted))?;
+        tools.find(|(it, _)| is_wanted(it["name"].as_str().unwrap_or_default()))?;
     let schema = tool.get("parameters").unwrap_or(&tool["input_schema"]);
     Some((
         tool["name"].as_str()?.to_owned(),

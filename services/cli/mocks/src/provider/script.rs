@@ -24,6 +24,8 @@ pub struct Script {
     pub status: Option<StatusCode>,
     /// `mock:cut`: a stream breaks halfway.
     pub is_cut: bool,
+    /// `mock:strict`: refuse what real providers refuse.
+    pub is_strict: bool,
     /// `mock:no-usage`
     pub omits_usage: bool,
     /// `mock:cached=N`, `mock:cache-write=N`: so many of the input tokens.
@@ -57,6 +59,7 @@ impl Script {
             delay: Duration::from_millis(number("delay").unwrap_or(0).min(60_000)),
             status: number("status").and_then(|it| u16::try_from(it).ok()?.try_into().ok()),
             is_cut: text.contains("mock:cut"),
+            is_strict: text.contains("mock:strict"),
             omits_usage: text.contains("mock:no-usage"),
             cached: number("cached").unwrap_or(0),
             cache_write: number("cache-write").unwrap_or(0),

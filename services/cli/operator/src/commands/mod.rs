@@ -4,6 +4,7 @@ pub mod agent;
 pub mod approval;
 pub mod backup;
 pub mod budget;
+pub mod call;
 pub mod costs;
 pub mod github;
 pub mod knowledge;

@@ -1,10 +1,13 @@
 //! `devart model`: the models that the gateway can call.
 
+pub mod checks;
 mod through_api;
+
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
-use devart_common::database;
+use devart_common::{database, output};
 use rust_decimal::Decimal;
 use serde_json::json;
 use sqlx::{Connection, PgConnection};
@@ -18,8 +21,26 @@ use crate::{columns, lists, names};
 pub enum Model {
     /// Add a model, or change the one with this name. Omitted options come from the price catalog
     Add(Box<Add>),
-    /// List models with their prices and budgets
+    /// List models with their prices, budgets and health
     List(Format),
+    /// Make one small call to check that a model works
+    Test {
+        /// The model's name
+        name: String,
+        #[command(flatten)]
+        format: Format,
+    },
+    /// Show and apply the catalog's price changes. Prices that you have set are kept
+    UpdatePrices {
+        /// A newer catalog to load first, as JSON
+        #[arg(long)]
+        file: Option<PathBuf>,
+        /// Only show the changes
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        format: Format,
+    },
     /// Remove a model; its spending stays in the ledger
     Remove {
         /// The model's name
@@ -30,7 +51,7 @@ pub enum Model {
 /// A model to add or change.
 #[derive(Debug, Args)]
 pub struct Add {
-    /// The model name that clients send to the gateway
+    /// The model name that clients send to the gateway, or a pattern such as 'claude-*'
     #[arg(value_parser = names::name)]
     name: String,
     /// A provider of the gateway: openai, anthropic, or NAME of GATEWAY_PROVIDER_<NAME>_URL
@@ -73,6 +94,9 @@ struct Row {
     budget_usd: Option<Decimal>,
     period: String,
     spent_usd: Decimal,
+    is_pattern: bool,
+    health: String,
+    last_error: Option<String>,
     fallback: Option<String>,
 }
 
@@ -80,6 +104,9 @@ struct Row {
 pub async fn run(command: Model) -> Result<()> {
     if let Model::List(format @ Format { json: true }) = command {
         return lists::MODELS.print(format, &json!({})).await.map(drop);
+    }
+    if matches!(command, Model::Test { .. } | Model::UpdatePrices { .. }) {
+        return through_api::run(&Remote::to_change().await?, command).await;
     }
     let is_read_only = matches!(command, Model::List(_));
     if let Some(remote) = Remote::instead_of_database(is_read_only)? {
@@ -91,6 +118,7 @@ pub async fn run(command: Model) -> Result<()> {
         Model::Add(model) => add(db, &model).await?,
         Model::List(_) => list(db, None).await?,
         Model::Remove { name } => remove(db, &name).await?,
+        Model::Test { .. } | Model::UpdatePrices { .. } => unreachable!("these use the API"),
     }
     connection.close().await.context("closing the connection")
 }
@@ -123,7 +151,8 @@ async fn add(db: &mut PgConnection, model: &Add) -> Result<()> {
 async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
     let models: Vec<Row> = sqlx::query_as(
         "select name::text, provider, upstream, lower(status::text) as status, input_price,
-                output_price, budget_usd::numeric, period::text, spent_usd::numeric, fallback::text
+                output_price, budget_usd::numeric, period::text, spent_usd::numeric, fallback::text,
+                is_pattern, health, last_error
          from devart.model_status where $1::text is null or name = $1 order by name",
     )
     .bind(name)
@@ -139,11 +168,13 @@ fn print_models(models: Vec<Row>) {
     }
     let head = [
         "model", "provider", "upstream", "input/M", "output/M", "budget", "spent", "fallback",
-        "status",
+        "status", "health",
     ];
+    let problems: Vec<String> = models.iter().filter_map(Row::problem).collect();
     let mut rows = vec![head.map(str::to_owned).to_vec()];
     rows.extend(models.into_iter().map(Row::cells));
     columns::aligned(&rows).iter().for_each(|it| say!("{it}"));
+    problems.iter().for_each(|it| say!("\n{it}"));
 }
 
 async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
@@ -158,6 +189,11 @@ async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
 }
 
 impl Row {
+    fn problem(&self) -> Option<String> {
+        let error = self.last_error.as_deref().filter(|_| self.health != "ok")?;
+        Some(format!("{}: {}", self.name, output::one_line(error)))
+    }
+
     fn cells(self) -> Vec<String> {
         let dollars = |usd: Option<Decimal>| {
             usd.map_or("none".to_owned(), |usd| format!("${}", usd.normalize()))
@@ -166,16 +202,18 @@ impl Row {
             true => format!("{}/{}", dollars(self.budget_usd), self.period),
             false => dollars(self.budget_usd),
         };
+        let up_to = if self.is_pattern { "up to " } else { "" };
         vec![
             self.name,
             self.provider,
             self.upstream,
-            dollars(self.input_price),
-            dollars(self.output_price),
+            format!("{up_to}{}", dollars(self.input_price)),
+            format!("{up_to}{}", dollars(self.output_price)),
             budget,
             dollars(Some(self.spent_usd)),
             self.fallback.unwrap_or_else(|| "none".to_owned()),
             self.status,
+            self.health.replace('_', " "),
         ]
     }
 }

@@ -1,11 +1,21 @@
 //! `devart model` for a user who is logged in.
 
-use anyhow::{Context, Result};
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
 use super::{Add, Model, Row, print_models};
 use crate::remote::{Remote, without_nulls};
-use crate::table::{decimal, number, plain};
+use crate::table::{Column, Format, decimal, number, plain, print_json};
+
+const PRICE_COLUMNS: &[Column] = &[
+    ("MODEL", "model"),
+    ("UNIT", "unit"),
+    ("PRICE", "old_price"),
+    ("CATALOG", "new_price"),
+    ("RESULT", "result"),
+];
 
 pub(super) async fn run(remote: &Remote, command: Model) -> Result<()> {
     match command {
@@ -18,15 +28,75 @@ pub(super) async fn run(remote: &Remote, command: Model) -> Result<()> {
             models.sort_by(|a, b| a.name.cmp(&b.name));
             print_models(models);
         }
+        Model::Test { name, format } => test(remote, &name, format).await?,
+        Model::UpdatePrices {
+            file,
+            dry_run,
+            format,
+        } => update_prices(remote, file.as_deref(), dry_run, format).await?,
         Model::Remove { name } => {
-            let models = remote.all("/api/models").await?;
-            let model = models.iter().find(|it| it["name"] == name);
-            let advice = || format!("no model is named {name}; see `devart model list`");
-            let id = plain(&model.with_context(advice)?["id"]);
-            remote.delete(&format!("/api/models/{id}")).await?;
+            remote.delete(&path_of(remote, &name).await?).await?;
             say!("Removed {name}. Its spending stays in the ledger.");
         }
     }
+    Ok(())
+}
+
+async fn path_of(remote: &Remote, name: &str) -> Result<String> {
+    let models = remote.all("/api/models").await?;
+    let model = models.iter().find(|it| it["name"] == name);
+    let advice = || format!("no model is named {name}; see `devart model list`");
+    Ok(format!(
+        "/api/models/{}",
+        plain(&model.with_context(advice)?["id"])
+    ))
+}
+
+async fn test(remote: &Remote, name: &str, format: Format) -> Result<()> {
+    let result = remote
+        .post_empty(&(path_of(remote, name).await? + "/test"))
+        .await?;
+    if format.json {
+        print_json(&result);
+    } else if result["ok"] == true {
+        let cost = decimal(&result["cost_usd"]).unwrap_or_default().normalize();
+        say!(
+            "{name} works. The call took {} ms and cost ${cost}.",
+            result["duration_ms"]
+        );
+    }
+    ensure!(
+        result["ok"] == true,
+        "the test of {name} failed: {}",
+        plain(&result["error"])
+    );
+    Ok(())
+}
+
+async fn update_prices(
+    remote: &Remote,
+    file: Option<&Path>,
+    dry_run: bool,
+    format: Format,
+) -> Result<()> {
+    let mut body = json!({"dry_run": dry_run});
+    if let Some(file) = file {
+        let name = file.display();
+        let text = std::fs::read(file).with_context(|| format!("could not read {name}"))?;
+        let entries: Vec<Value> = serde_json::from_slice(&text)
+            .with_context(|| format!("{name} is not a JSON array of catalog entries"))?;
+        body["catalog"] = entries.into();
+    }
+    let mut response = remote.post("/api/model-prices", &body).await?;
+    let mut changes: Vec<Value> = serde_json::from_value(response["items"].take())?;
+    for change in &mut changes {
+        change["result"] = json!(match (change["is_override"] == true, dry_run) {
+            (true, _) => "kept (override)",
+            (false, true) => "would be updated",
+            (false, false) => "updated",
+        });
+    }
+    format.list(changes, PRICE_COLUMNS, "All prices match the catalog.");
     Ok(())
 }
 
@@ -57,6 +127,9 @@ fn row(model: &Value) -> Row {
         budget_usd: decimal(&model["budget_usd"]),
         period: plain(&model["period"]),
         spent_usd: decimal(&model["spent_usd"]).unwrap_or_default(),
+        is_pattern: model["is_pattern"] == true,
+        health: plain(&model["health"]),
+        last_error: model["last_error"].as_str().map(str::to_owned),
         fallback: model["fallback"].as_str().map(str::to_owned),
     }
 }

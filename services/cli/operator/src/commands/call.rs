@@ -1,0 +1,149 @@
+//! `devart call`: the record of model calls.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::ids::GivenId;
+use crate::remote::Remote;
+use crate::table::{Column, Format, plain, print_json};
+
+/// How many of the latest calls are searched for a short id.
+const SEARCHED: u32 = 2000;
+
+const OUTCOMES: [&str; 7] = [
+    "running",
+    "succeeded",
+    "provider_error",
+    "interrupted",
+    "disconnected",
+    "lost",
+    "refused",
+];
+
+const COLUMNS: &[Column] = &[
+    ("ID", "id"),
+    ("STARTED", "created_at"),
+    ("MODEL", "model_asked"),
+    ("AGENT", "agent"),
+    ("TASK", "task_id"),
+    ("OUTCOME", "outcome"),
+    ("COST", "cost_usd"),
+    ("ERROR", "error"),
+];
+
+const FIELDS: &[Column] = &[
+    ("id", "id"),
+    ("started", "created_at"),
+    ("model", "model_asked"),
+    ("served by", "model_used"),
+    ("route", "route"),
+    ("agent", "agent"),
+    ("task", "task_id"),
+    ("attempt", "attempt"),
+    ("outcome", "outcome"),
+    ("replay of", "replay_of"),
+    ("status", "status_code"),
+    ("error", "error"),
+    ("usage", "usage"),
+    ("cost", "cost_usd"),
+    ("estimated", "estimated"),
+    ("partly priced", "partly_priced"),
+    ("output cap", "output_cap"),
+    ("milliseconds", "duration_ms"),
+];
+
+/// What can be done with model calls.
+#[derive(Debug, Subcommand)]
+pub enum Call {
+    /// List model calls, newest first
+    List(List),
+    /// Show a call with its request and response
+    Show {
+        /// The call's id; a short id finds one of the latest 2,000 calls
+        id: GivenId,
+        #[command(flatten)]
+        format: Format,
+    },
+}
+
+/// Which calls to list.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Only the calls of this task
+    #[arg(long)]
+    task: Option<GivenId>,
+    /// Only the calls of this agent
+    #[arg(long, value_parser = GivenId::or_name)]
+    agent: Option<GivenId>,
+    /// Only the calls that this model served
+    #[arg(long)]
+    model: Option<String>,
+    /// Only the calls with this outcome
+    #[arg(long, value_parser = OUTCOMES)]
+    outcome: Option<String>,
+    /// The number of calls to list
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
+    limit: u32,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// Runs the command through the API.
+pub async fn run(command: Call) -> Result<()> {
+    let remote = Remote::to_read().await?;
+    match command {
+        Call::List(options) => list(&remote, options).await,
+        Call::Show { id, format } => show(&remote, &id, format).await,
+    }
+}
+
+async fn list(remote: &Remote, options: List) -> Result<()> {
+    let filter = json!({
+        "task_id": remote.resolve_option(options.task.as_ref(), "task").await?,
+        "agent_id": remote.resolve_option(options.agent.as_ref(), "agent").await?,
+        "service_id": options.model,
+        "outcome": options.outcome,
+        "limit": options.limit,
+    });
+    let mut calls = remote.list("/api/model-calls", &filter).await?;
+    for call in &mut calls {
+        if call["replayed"] == true && !options.format.json {
+            call["outcome"] = "replayed".into();
+        }
+    }
+    options.format.list(calls, COLUMNS, "No calls.");
+    Ok(())
+}
+
+async fn show(remote: &Remote, id: &GivenId, format: Format) -> Result<()> {
+    let id = resolve(remote, id).await?;
+    let call = remote.get(&format!("/api/model-calls/{id}")).await?;
+    format.fields(&call, FIELDS);
+    for body in ["request", "response"] {
+        if !format.json && !call[body].is_null() {
+            say!("\n{body}:");
+            print_json(&call[body]);
+        }
+    }
+    Ok(())
+}
+
+async fn resolve(remote: &Remote, given: &GivenId) -> Result<Uuid> {
+    if let Some(id) = given.full() {
+        return Ok(id);
+    }
+    let short = given.to_string().to_lowercase();
+    let calls = remote
+        .list("/api/model-calls", &json!({"limit": SEARCHED}))
+        .await?;
+    let ids = calls
+        .iter()
+        .map(|it| plain(&it["id"]))
+        .filter(|id| id.ends_with(&short));
+    given.only(
+        &ids.filter_map(|id| id.parse().ok()).collect::<Vec<_>>(),
+        "recent call",
+    )
+}

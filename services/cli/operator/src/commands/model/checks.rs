@@ -1,0 +1,44 @@
+//! What `devart doctor` checks about models.
+
+use devart_common::{env_file, output};
+use sqlx::PgConnection;
+
+const BROKEN: &str = "select name::text, last_error from devart.model_status
+    where health in ('failing', 'no_provider') and status <> 'DISABLED' order by name";
+
+const DIFFERENT: &str = "select is_override, string_agg(distinct model, ', ')
+    from devart_private.model_price_differences() group by 1 order by 1";
+
+/// A problem with models, and the command to run next.
+pub struct Problem {
+    /// Calls fail because of it.
+    pub is_fatal: bool,
+    pub what: String,
+    pub fix: String,
+}
+
+/// Finds models that do not work, and prices that differ from the catalog's.
+pub async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Problem>> {
+    let broken: Vec<(String, String)> = sqlx::query_as(BROKEN).fetch_all(&mut *db).await?;
+    let broken = broken.into_iter().map(|(name, error)| Problem {
+        is_fatal: true,
+        what: format!("{name}: {}", output::one_line(&error)),
+        fix: format!(
+            "devart model test {}    (after fixing the cause)",
+            env_file::quote(&name)
+        ),
+    });
+    let different: Vec<(bool, String)> = sqlx::query_as(DIFFERENT).fetch_all(db).await?;
+    let different = different.into_iter().map(|(is_override, names)| {
+        let (prices, option) = match is_override {
+            true => ("price overrides", " --dry-run    (to compare them)"),
+            false => ("prices", ""),
+        };
+        Problem {
+            is_fatal: false,
+            what: format!("the {prices} of {names} differ from the catalog's"),
+            fix: format!("devart model update-prices{option}"),
+        }
+    });
+    Ok(broken.chain(different).collect())
+}
