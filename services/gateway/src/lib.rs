@@ -28,6 +28,7 @@ mod settlement;
 mod sse;
 mod state;
 mod store;
+mod tools;
 mod usage;
 mod wire;
 
@@ -38,8 +39,8 @@ use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
 use devart_kit::endpoint::ReadyCheck;
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -85,8 +86,9 @@ pub async fn serve(
     });
     let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
+    let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
         format!("cannot listen on {bind}: is the port already taken?")
@@ -98,7 +100,9 @@ pub async fn serve(
         .spawn(report::run(Arc::clone(&gateway), shutdown.clone()));
     let probes = devart_kit::endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
-        router: probes.merge(routes::router(Arc::clone(&gateway))),
+        router: probes
+            .merge(tools)
+            .merge(routes::router(Arc::clone(&gateway))),
         turned_away: routes::too_many_connections,
         tls: None,
         unreadable: IntoResponse::into_response,
@@ -111,7 +115,7 @@ pub async fn serve(
     gateway.tasks.close();
     gateway.tasks.wait().await;
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 

@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{COMPONENT, Cluster};
+use crate::probe_pod::small_pod;
 use crate::refusal::in_words;
-use crate::small_pod::small_pod;
 
 /// The pod that may reach nobody, and the one that may reach everybody, with its policy.
 const CONFINED: &str = "devart-network-probe";
@@ -65,10 +65,10 @@ impl Enforcement {
             (_, REACHED) => Self::Ignored,
             (REACHED, NOT_REACHED) => Self::Enforced,
             (NOT_REACHED, NOT_REACHED) => Self::Unclear(
-                "a pod that may reach everybody does not reach the cluster's API either".to_owned(),
+                "the unrestricted probe pod could not reach the cluster's API either".to_owned(),
             ),
             (free, confined) => Self::Unclear(format!(
-                "the pods that try it failed with exit codes {free} and {confined}"
+                "the probe pods failed with exit codes {free} and {confined}"
             )),
         }
     }
@@ -109,7 +109,7 @@ async fn try_out(cluster: &Cluster, image: &str) -> Result<Option<Enforcement>, 
         }
         sleep(BETWEEN_LOOKS).await;
     }
-    let words = "the pods that try it did not run; can the cluster pull KUBERNETES_PROBE_IMAGE?";
+    let words = "the probe pods did not run; can the cluster pull KUBERNETES_PROBE_IMAGE?";
     Err(RunnerError::Later(words.to_owned()))
 }
 

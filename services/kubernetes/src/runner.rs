@@ -14,32 +14,32 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
+use crate::agent_sandbox::{Keeper, SeenKeeper};
+use crate::cache::{Cache, without_pod};
 use crate::cluster::{Cluster, Kind};
 use crate::egress::Reach;
 use crate::exec;
-use crate::ground::{Found, Ground, Volumes};
 use crate::images::{self, Image, Looks};
-use crate::keeper::{Keeper, SeenKeeper};
 use crate::logs;
 use crate::manifest::Manifest;
+use crate::ownership::Ownership;
 use crate::pod::SeenPod;
-use crate::sight::{Sight, without_pod};
-use crate::signature::Signature;
+use crate::prerequisites::{Found, Prerequisites, Volumes};
 use crate::watched::Watched;
 
 /// For the cluster to answer at the start.
 const FIRST_LOOK: Duration = Duration::from_secs(3);
 
 /// What has no volume ends with its pod.
-const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes on which its files \
-                              would have been kept (KUBERNETES_STORAGE_CLASS)";
+const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes to preserve \
+     its files (KUBERNETES_STORAGE_CLASS)";
 
 /// The namespace, as a place where sandboxes run.
 pub struct Kubernetes {
     cluster: Cluster,
-    ground: Arc<Ground>,
-    sight: Arc<Sight>,
-    signature: Signature,
+    ground: Arc<Prerequisites>,
+    sight: Arc<Cache>,
+    signature: Ownership,
     looks: Looks,
     longest_life: Duration,
 }
@@ -47,12 +47,12 @@ pub struct Kubernetes {
 impl Kubernetes {
     pub fn new(
         cluster: Cluster,
-        ground: Arc<Ground>,
-        sight: Arc<Sight>,
+        ground: Arc<Prerequisites>,
+        sight: Arc<Cache>,
         longest_life: Duration,
     ) -> Self {
         Self {
-            signature: Signature::new(cluster.clone()),
+            signature: Ownership::new(cluster.clone()),
             looks: Looks::default(),
             cluster,
             ground,
@@ -67,8 +67,8 @@ impl Kubernetes {
             return Err(RunnerError::Later(trouble.clone()));
         }
         if desired.image == "host" {
-            let words = "host is this machine, and sandboxes are in a cluster here: name an image, \
-                         or set sandbox_image to one";
+            let words = "the image host is not available in a cluster: specify a container image, \
+                 or set sandbox_image to one";
             return Err(RunnerError::Refused(words.to_owned()));
         }
         let made = self.make_by_digest(desired, &found).await;
@@ -141,7 +141,7 @@ impl Kubernetes {
         for id in outdated {
             let how = DeleteParams::default().grace_period(0);
             if let Err(error) = self.cluster.remove::<Pod>(&id.to_string(), &how).await {
-                tracing::warn!("a pod that looked at an image stays: {error}");
+                tracing::warn!("cannot delete an image inspection pod: {error}");
             }
         }
     }
@@ -345,7 +345,7 @@ impl Kubernetes {
             return Ok(());
         }
         let reason = observed.reason.as_ref().map(|it| it.as_str());
-        let words = ["it does not run"].into_iter().chain(reason);
+        let words = ["it is not running"].into_iter().chain(reason);
         let words: Vec<_> = words.collect();
         Err(RunnerError::WrongState(words.join(": ")))
     }

@@ -91,9 +91,8 @@ begin
     if not (v_verdict ->> 'admitted')::boolean then
         perform devart_private.refuse_argument(
             'approval_id',
-            format('names an approval whose amount cannot be reserved: %s',
-                   left(v_verdict ->> 'reason', 1000)),
-            '55000');
+            format('The requested amount cannot be reserved: %s',
+                   left(v_verdict ->> 'reason', 1000)), '55000');
     end if;
     if p_for_call then
         update devart.holds h set for_call = true where h.id = (v_verdict ->> 'hold_id')::uuid;
@@ -112,12 +111,13 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task_id uuid := p_approval.subject_id;
     v_wait devart_private.budget_waits;
+    v_headroom_usd numeric;
 begin
     perform t.id from devart.tasks t where t.id = v_task_id for no key update;
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose task is no longer waiting', '55000');
+            'approval_id', 'The task is no longer waiting for this approval.', '55000');
     end if;
     if p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.
@@ -130,6 +130,11 @@ begin
     perform devart_private.lock_services(
         array(select c.id from devart_private.substitute_chain(v_wait.service_id) c), true);
     if p_substitute is null then
+        -- The approved amount can be more than the task needs next (440_budget_amounts.sql).
+        v_headroom_usd :=
+            greatest((p_approval.detail ->> 'needed_usd')::numeric - v_wait.needed_usd, 0);
+        v_wait.needed_usd := v_wait.needed_usd + v_headroom_usd;
+        v_wait.call_usd := v_wait.call_usd + v_headroom_usd;
         perform devart_private.raise_budgets_for(v_wait);
     end if;
     if v_wait.needed_usd > coalesce(v_wait.call_usd, -1) then

@@ -125,7 +125,7 @@ begin
     where g.id = end_grant.grant_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'grant_id', format('names no grant: %s', end_grant.grant_id), 'P0002');
+            'grant_id', format('No grant has the id %s.', end_grant.grant_id), 'P0002');
     end if;
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject = 'grant' and a.subject_id = end_grant.grant_id and a.status = 'PENDING';
@@ -214,7 +214,8 @@ begin
     ) values (
         p_question.subject, p_question.subject_id, p_question.digest, p_question.action,
         p_question.key, p_question.summary, p_question.cost_usd, p_question.preconditions,
-        p_question.quorum, devart.my_id(), p_question.on_expiry, 'APPROVED', 'approve', now(),
+        p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
+        p_question.on_expiry, 'APPROVED', 'approve', now(),
         now() + interval '1 hour', v_grant_id
     )
     returning a.* into p_question;

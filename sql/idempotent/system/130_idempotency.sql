@@ -13,7 +13,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
--- may act, its call says: pg_devart/src/caller/standing.rs.)
+-- may act, its call says: pg_devart/src/caller/agent_status.rs.)
 create or replace function devart_private.may_still_ask(p_principal text, p_role devart.app_role)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +69,7 @@ begin
             @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
-            'task_id', 'names a task whose lease is lost', '55P03');
+            'task_id', 'The lease of the task has been lost.', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,

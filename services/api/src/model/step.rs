@@ -234,6 +234,18 @@ pub struct Why {
     pub approval_id: Option<Uuid>,
     /// Since when no live agent could take it (RFC 3339).
     pub starved_since: Option<String>,
+    /// The last five attempts that paid again for model calls of an earlier attempt.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replay_misses: Vec<ReplayMiss>,
+}
+
+/// Where an attempt's model calls stopped being replayed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ReplayMiss {
+    pub attempt: i32,
+    /// The first model call that was paid again.
+    pub call_id: Uuid,
+    pub explanation: String,
 }
 
 /// Something that can unblock a task.
@@ -286,7 +298,7 @@ impl Validate for NewWait {
             return Err(ApiError::invalid("event", detail));
         }
         if self.event.is_none() && (self.key.is_some() || self.otherwise.is_some()) {
-            let detail = "event must be given with key and otherwise";
+            let detail = "key and otherwise are allowed only with event";
             return Err(ApiError::invalid("event", detail));
         }
         let ends = [

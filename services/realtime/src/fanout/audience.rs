@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 
-use super::judge::{Judge, MOST_TRIES, Unjudged, projected};
 use super::record::Eyes;
-use super::{Fanout, questions};
+use super::row_security::{Judge, MOST_TRIES, Unjudged, projected};
+use super::{Fanout, filter_queries};
 use crate::filter::{Answers, Asked};
 use crate::pgoutput::{Change, Row};
 use crate::protocol::{Happening, Serializer};
@@ -72,8 +72,10 @@ impl<'a> Audience<'a> {
             return audience;
         }
         if let Err(error) = audience.divide(fanout, &channels).await {
-            tracing::warn!(%error, "the catalog cannot be asked: {error}");
-            fanout.registry.interrupt(&channels, "the database is away");
+            tracing::warn!(%error, "cannot query the catalog: {error}");
+            fanout
+                .registry
+                .interrupt(&channels, "the database is unavailable");
             audience.listeners.clear();
             return audience;
         }
@@ -131,7 +133,7 @@ impl<'a> Audience<'a> {
         let follows = self.listeners.iter().flat_map(|it| &it.channel.follows);
         let asked = follows.flat_map(|it| it.filter.asked()).collect();
         let rows: Vec<&Row> = changes.iter().flat_map(|it| rows(&it.change)).collect();
-        let answered = questions::ask(&fanout.filters, self.table, &rows, asked).await;
+        let answered = filter_queries::ask(&fanout.filters, self.table, &rows, asked).await;
         self.answers = answered.answers;
         if !answered.slow.is_empty() {
             let (slow, reason) = (&answered.slow, "the filter of this channel takes too long");
@@ -141,7 +143,7 @@ impl<'a> Audience<'a> {
             }
         }
         let unasked = self.who_asks(&answered.unasked);
-        let reason = "there are too many filters just now";
+        let reason = "there are too many filters; try again later";
         fanout.registry.interrupt(unasked, reason);
     }
 
@@ -165,7 +167,7 @@ impl<'a> Audience<'a> {
             let ids: HashSet<u32> = changes.iter().map(|told| told.transaction.id).collect();
             let ids: Vec<u32> = ids.into_iter().collect();
             if let Err(error) = until_seen(&fanout.pool, &ids).await {
-                tracing::warn!(%error, "whether changes can be seen cannot be told: {error}");
+                tracing::warn!(%error, "cannot check the visibility of changes: {error}");
             }
         }
         let questions = self.groups.iter().enumerate().map(|(place, group)| {

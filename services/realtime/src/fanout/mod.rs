@@ -4,9 +4,9 @@
 //! reaches. What came meanwhile is told together.
 
 mod audience;
-mod judge;
-mod questions;
+mod filter_queries;
 mod record;
+mod row_security;
 mod slow_filters;
 
 use std::collections::HashMap;
@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use sqlx::PgPool;
 
+use crate::access_changes;
 use crate::registry::{Channel, Registry};
-use crate::standing;
 use crate::wal::{Event, Told, Waiting, moment};
 use audience::Audience;
 pub use slow_filters::SlowFilters;
@@ -62,7 +62,8 @@ impl Fanout {
             Event::Truncated(table) => {
                 let relation = &table.relation;
                 let followers = self.registry.followers(&relation.schema, &relation.name);
-                self.registry.interrupt(&followers, "the table was emptied");
+                self.registry
+                    .interrupt(&followers, "the table was truncated");
                 followers.len()
             }
             Event::Interrupted => {
@@ -75,12 +76,13 @@ impl Fanout {
     /// Whatever decides who sees what comes to bear before the changes after it.
     async fn tell_all(&self, changes: &[Told]) -> usize {
         let mut clients = 0;
-        let decides =
-            |told: &Told| standing::decides(&told.table.relation.schema, &told.table.relation.name);
+        let decides = |told: &Told| {
+            access_changes::decides(&told.table.relation.schema, &told.table.relation.name)
+        };
         for changes in changes.split_inclusive(decides) {
             clients = clients.max(self.tell(changes).await);
             if let Some(last) = changes.last().filter(|told| decides(told)) {
-                standing::review(last, &self.registry, &self.pool).await;
+                access_changes::review(last, &self.registry, &self.pool).await;
             }
         }
         clients
@@ -113,7 +115,7 @@ impl Fanout {
         let mut theirs = self.registry.all();
         theirs.retain(|channel| Arc::ptr_eq(&channel.queue, &slow.queue));
         self.registry
-            .interrupt(&theirs, "more changes waited than this client could take");
+            .interrupt(&theirs, "the client fell too far behind the change stream");
         metrics::counter!("devart_realtime_slow_clients_total").increment(1);
     }
 }

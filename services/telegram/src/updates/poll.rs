@@ -13,8 +13,8 @@ use uuid::Uuid;
 
 use super::{FIRST_PAUSE, Intake, LONGEST_PAUSE};
 use crate::bot::{Answer, Bot};
+use crate::intent::update_id;
 use crate::people::People;
-use crate::wish::update_id;
 
 /// How long a turn lasts beyond the time that Telegram may wait: a successor of a process that was
 /// killed comes so much later.
@@ -93,10 +93,7 @@ impl Poller {
     async fn ask(&mut self) -> anyhow::Result<bool> {
         let turn = (self.wait + TURN_MARGIN).as_secs();
         let is_ours = self.people.take_turn(self.bot.id(), self.holder, turn);
-        if !is_ours
-            .await
-            .context("asking the database whose turn it is")?
-        {
+        if !is_ours.await.context("acquiring the polling lease")? {
             self.offset = 0;
             return Ok(false);
         }
