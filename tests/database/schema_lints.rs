@@ -40,6 +40,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.expected_hours devart.github_rules devart.holds devart.knowledge_backlog devart.knowledge_base
          devart.marketplace devart.marketplace_items devart.queue_depth devart.run_nodes devart.sandbox_uses devart.schedule_starts devart.schedules
          devart.model_calls devart.model_catalog devart.model_status devart.models
+         devart.gateways devart.model_health
          devart.service_accounts devart.service_prices devart.service_registry
          devart.service_status devart.service_usage devart.service_windows
          devart.spending_forecast devart.stops devart.stuck devart.system_settings
@@ -121,7 +122,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.correct_charge devart.correct_service_price devart.defer_service
-         devart.add_model devart.remove_model
+         devart.add_model devart.remove_model devart.test_model devart.update_model_prices
          devart.delete_budget devart.end_service_price devart.increase_budget
          devart.release_charge devart.set_service_price devart.update_budget devart.update_service",
         "refuses who may not manage this money; nobody may write charges and prices by hand",

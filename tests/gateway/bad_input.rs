@@ -106,7 +106,10 @@ async fn bad_input_gets_an_error_in_the_routes_format_and_costs_nothing() -> Res
         404,
         "/v1/responses",
     );
-    assert!(world.provider.latest().is_none() && world.calls().await.is_empty());
+    assert!(world.provider.latest().is_none());
+    let calls = world.calls().await;
+    assert_eq!(calls.len(), 31, "each call with a valid key is recorded");
+    assert!(calls.iter().all(|it| it["outcome"] == "refused"));
     assert_eq!(world.spent().await?, Decimal::ZERO);
     Ok(())
 }

@@ -221,7 +221,12 @@ async fn a_call_waits_when_only_other_holds_are_in_the_way() -> Result<()> {
 async fn a_call_waits_for_other_holds_rather_than_get_a_low_cap() -> Result<()> {
     let world = World::start_with(&[("GATEWAY_WAIT_SECONDS", "600")]).await?;
     // 10,000 output tokens, of which the first call holds 8,192.
-    world.model("smart", json!({"budget_usd": 0.04})).await?;
+    world
+        .model(
+            "smart",
+            json!({"budget_usd": 0.04, "max_output_tokens": 8192}),
+        )
+        .await?;
     let first = open_stream(&world.client, CHAT, "mock:tokens=10 mock:delay=50").await?;
     let second = chat(&world.client, "mock:tokens=3000").await?.expect(200);
     assert_eq!(second["choices"][0]["finish_reason"], "stop");
@@ -259,13 +264,10 @@ async fn two_replicas_and_64_clients_spend_a_dollar_and_no_more() -> Result<()> 
         world.client.clone(),
         replica.http.with_token(&world.agent.key),
     ];
-    // The mock bills the fields that the gateway adds as input. For a prompt of a few words that is
-    // more than the gateway's estimate, and the limit holds only as far as the estimate does.
-    let prompt = "Summarize this report. ".repeat(30);
     let spend = async |number: usize| {
         let (route, text) = (
             ROUTES[number % 3],
-            format!("{prompt}mock:tokens={}", 500 + 50 * number),
+            format!("mock:tokens={}", 500 + 50 * number),
         );
         let body = match number % 8 {
             0 => streamed(route, &text),

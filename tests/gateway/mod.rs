@@ -1,25 +1,28 @@
 //! The model gateway, with the mock provider behind it.
 
 mod bad_input;
+mod billing;
 mod budgets;
 mod clients;
 mod crashes;
+mod health;
 mod models;
 mod outcomes;
 mod record;
 mod replay;
+mod requests;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use reqwest::Method;
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::support::gateway::{Gateway, MockProvider, add_model};
+use crate::support::gateway::{Gateway, MockProvider, PROVIDER_KEY, add_model};
 use crate::support::http::{Answer, Http};
 use crate::support::queue::{self, Claim};
 use crate::support::wait::eventually;
-use crate::support::{Agent, Database};
+use crate::support::{Agent, Database, program};
 
 const CHAT: &str = "/v1/chat/completions";
 const RESPONSES: &str = "/v1/responses";
@@ -55,6 +58,29 @@ impl World {
             agent,
             db,
         })
+    }
+
+    /// With a strict provider, also under the names of real ones, and as `keyless` without its key.
+    async fn strict() -> Result<Self> {
+        let provider = MockProvider::start(0).await?;
+        provider.be_strict();
+        let names = ["MOCK", "OPENAI", "ANTHROPIC", "AZURE", "MISTRAL", "OLLAMA"];
+        let names =
+            names.map(|name| ["URL", "KEY"].map(|it| format!("GATEWAY_PROVIDER_{name}_{it}")));
+        let mut variables = vec![("GATEWAY_PROVIDER_KEYLESS_URL", provider.url.as_str())];
+        for [url, key] in &names {
+            variables.extend([
+                (url.as_str(), provider.url.as_str()),
+                (key.as_str(), PROVIDER_KEY),
+            ]);
+        }
+        let world = Self::start_with(&variables).await?;
+        Ok(Self { provider, ..world })
+    }
+
+    async fn sql(&self, statement: &'static str) -> Result<()> {
+        sqlx::query(statement).execute(&self.db.owner).await?;
+        Ok(())
     }
 
     /// Adds or changes a model.
@@ -163,4 +189,31 @@ async fn open_stream(client: &Http, route: &str, text: &str) -> Result<reqwest::
     let mut response = sent.send().await?.error_for_status()?;
     response.chunk().await?.context("a first chunk")?;
     Ok(response)
+}
+
+/// A stream of these events.
+fn events(data: &[Value]) -> String {
+    data.iter().map(|it| format!("data: {it}\n\n")).collect()
+}
+
+/// Runs `devart` with this client's token. Returns its output, with single spaces.
+async fn devart(user: &Http, arguments: &str) -> Result<String> {
+    let (_, token) = user.credential().context("a token")?;
+    let output = tokio::process::Command::new(program::path("devart")?)
+        .args(arguments.split(' '))
+        .current_dir("/")
+        .env_clear()
+        .env("DEVART_API_URL", &user.base)
+        .env("DEVART_TOKEN", token.trim_start_matches("Bearer "))
+        .output()
+        .await?;
+    ensure!(
+        output.status.success(),
+        "{arguments}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(String::from_utf8(output.stdout)?
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" "))
 }

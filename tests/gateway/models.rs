@@ -62,7 +62,7 @@ async fn the_command_adds_lists_and_removes_models() -> Result<()> {
             true,
             "$0 $0 none",
         ),
-        ("add local --fallback nope", false, "names no model: nope"),
+        ("add local --fallback nope", false, "nope is not a model"),
         ("remove gpt-4o", true, "Removed"),
         ("remove gpt-4o", false, "no model is named gpt-4o"),
         ("list", true, "$3 $20 $5 $0 none"),

@@ -255,3 +255,33 @@ async fn a_tasks_call_is_read_to_the_end_unless_the_task_is_cancelled_or_stopped
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn an_error_that_begins_a_stream_goes_to_the_fallback_and_is_recorded_whole() -> Result<()> {
+    let world = World::start().await?;
+    let error =
+        json!({"type": "error", "error": {"code": 7, "message": "Overloaded. ".repeat(200)}});
+    let stream = format!(": processing\n\ndata: {error}\n\n");
+    world.provider.respond_once(stream.clone());
+    assert_eq!(
+        world.client.post(CHAT, streamed(CHAT, "Hi")).await?.text,
+        stream
+    );
+    assert_eq!(world.last_call().await["error"], error["error"]["message"]);
+    let stored = "select response::jsonb from devart_private.model_bodies";
+    assert_eq!(
+        sqlx::query_scalar::<_, Value>(stored)
+            .fetch_one(&world.db.owner)
+            .await?,
+        error
+    );
+    world.model("spare", json!({})).await?;
+    world.model("smart", json!({"fallback": "spare"})).await?;
+    for route in ROUTES {
+        world.provider.respond_once(stream.clone());
+        let answer = world.client.post(route, streamed(route, "Hi")).await?;
+        assert_eq!(answer.header("x-devart-model"), "spare");
+    }
+    assert_eq!(world.spent().await?, world.served_usd());
+    Ok(())
+}

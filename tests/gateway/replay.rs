@@ -4,6 +4,7 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::*;
+use crate::support::http::send;
 
 fn is_replay(answer: &Answer) -> bool {
     assert_eq!(answer.status, 200, "{}", answer.said());
@@ -176,5 +177,75 @@ async fn an_attempt_waits_for_the_call_that_the_last_one_left_running() -> Resul
     assert!(is_replay(&chat(&client, text).await?));
     assert_eq!(world.provider.served().calls, 1);
     assert_eq!(world.spent().await?, world.served_usd());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_stream_is_replayed_as_the_client_saw_it() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    let call = |id: &str| json!({"id": id, "function": {"name": id, "arguments": "{}"}});
+    let chunk =
+        |id| json!({"choices": [{"delta": {"tool_calls": [with(call(id), json!({"index": 0}))]}}]});
+    let usage = json!({"choices": [], "usage": {"prompt_tokens": 9}});
+    world
+        .provider
+        .respond_once(events(&[chunk("a"), chunk("b"), usage]) + "data: [DONE]\n\n");
+    let live = client.post(CHAT, streamed(CHAT, "Hi")).await?;
+    let (claim, client) = world.after_crash(&claim).await?;
+    assert_eq!(
+        client.post(CHAT, streamed(CHAT, "Hi")).await?.text,
+        live.text
+    );
+    let whole = chat(&world.after_crash(&claim).await?.1, "Hi").await?;
+    assert_eq!(
+        whole.body["choices"][0]["message"]["tool_calls"],
+        json!([call("a"), call("b")])
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_client_that_times_out_and_repeats_its_request_pays_once() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    let slow = "mock:tokens=60 mock:delay=50";
+    let sent = eventually("the call is sent", async || world.provider.latest());
+    tokio::select! {
+        _ = chat(&client, slow) => panic!("the client must leave first"),
+        _ = sent => (),
+    }
+    assert_eq!(world.last_call().await["outcome"], "succeeded");
+    assert!(is_replay(&chat(&client, slow).await?));
+
+    // Behind a proxy the gateway sees no disconnect, only the header of the official libraries.
+    let text = "mock:tokens=10 mock:delay=50";
+    let _open = open_stream(&client, CHAT, text).await?;
+    let retry = client
+        .request(Method::POST, CHAT)
+        .header("x-stainless-retry-count", "1");
+    assert!(is_replay(&send(retry.json(&streamed(CHAT, text))).await?));
+
+    let (_, client) = world.after_crash(&claim).await?;
+    assert!(is_replay(&chat(&client, slow).await?) && is_replay(&chat(&client, text).await?));
+    assert_eq!(world.provider.served().calls, 2);
+    assert_eq!(world.spent().await?, world.served_usd());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_call_that_was_replayed_is_not_waste() -> Result<()> {
+    let world = World::start().await?;
+    let (claim, client) = world.task().await?;
+    chat(&client, "Used again").await?.expect(200);
+    let unused = chat(&client, "Never used again").await?;
+    assert!(is_replay(
+        &chat(&world.after_crash(&claim).await?.1, "Used again").await?
+    ));
+    let wasted: Decimal = sqlx::query_scalar("select wasted_usd from devart.task_costs($1)")
+        .bind(claim.task_id)
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert_eq!(wasted, unused.header("x-devart-cost-usd").parse()?);
     Ok(())
 }

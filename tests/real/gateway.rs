@@ -19,7 +19,7 @@ use crate::support::wait::within;
 
 /// A gateway with the model `smol`: $1 per million input tokens, $4 for output, cached input free.
 async fn gateway(db: &Database, llama: &Llama) -> Result<Gateway> {
-    let prices = json!({"provider": "llama", "cached_input_price": 0, "max_output_tokens": 200});
+    let prices = json!({"provider": "llama", "cached_input_price": 0, "budget_usd": 5});
     add_model(&db.owner, "smol", prices).await?;
     let variables = [("GATEWAY_PROVIDER_LLAMA_URL", llama.url.as_str())];
     Gateway::start_with(db, &llama.url, &variables).await
@@ -108,5 +108,8 @@ async fn the_code_review_workflow_runs_from_end_to_end() -> Result<()> {
             .context("no task has called the model")?
             .starts_with("Code Review")
     );
+    let capped = "select count(output_cap) from devart.model_calls";
+    let capped: i64 = sqlx::query_scalar(capped).fetch_one(&db.owner).await?;
+    assert_eq!(capped, 0, "neither the client nor the gateway sets a cap");
     assert_ledger_equals_the_servers_count(&db, &llama).await
 }

@@ -24,7 +24,6 @@ Without defects "findings" is empty."""
 
 # What is longer costs more than it says; GitHub shows the rest to people.
 _MAX_CHARACTERS = 100_000
-_MAX_ANSWER_TOKENS = 8_000
 _MAX_FINDINGS = 20
 _MAX_MESSAGE_CHARACTERS = 1_000
 _SEVERITIES = frozenset({"error", "warning", "info"})
@@ -74,7 +73,6 @@ class Model:
                     "type": "json_schema",
                     "json_schema": {"name": "review", "strict": True, "schema": _REPLY},
                 },
-                max_completion_tokens=_MAX_ANSWER_TOKENS,
             ).choices
         return None if choice.finish_reason == "length" else read_findings(choice.message.content)
 

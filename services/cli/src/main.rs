@@ -10,9 +10,9 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use devart_common::layout::Layout;
 use devart_common::{output, say, warn};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate, model,
-    outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, tool, user, why, workflow,
+    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
+    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
+    telegram, token, tool, user, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;

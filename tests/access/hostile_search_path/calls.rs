@@ -381,6 +381,11 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart.gateway_token(t.id, devart_private.unseal_lease_token(t.lease_token))
         from devart.tasks t where t.title = 'calls a model'"),
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
+    ("authenticated", "select devart.test_model(m.id), devart.update_model_prices() from devart.models m"),
+    ("devart_owner", "select devart_private.report_gateway(m.id, '{}'), devart_private.note_client_left(m.id),
+            devart_private.finish_model_test(m.id, null, null),
+            devart_private.record_refused_call(null, k.key_id, k.key_sha256, 'm', 'chat', false, 404, 'e')
+        from devart.models m, devart_private.agent_api_keys k"),
     ("authenticated", "select devart.remove_model(m.id) from devart.models m"),
     ("service_role", "insert into devart.budgets (scope, budget_usd) values ('total', 1000000)"),
     // the API and time

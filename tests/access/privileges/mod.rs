@@ -127,6 +127,8 @@ impl World {
              select s.id, t.lease_token, t.attempt
              from devart.agent_sandboxes s join devart.tasks t on t.id = s.task_id;
              insert into devart.models select id, 'p', 'u' from devart.service_registry;
+             insert into devart.model_health select id from devart.models;
+             insert into devart.gateways values (gen_random_uuid(), '{}', now());
              insert into devart.model_calls (
                  id, task_id, agent_id, service_id, model_asked, model_used, route, streamed)
              select id, id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where title = 'own';
@@ -589,10 +591,14 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
     let gateway = [
         "begin_model_call",
         "finish_model_call",
+        "finish_model_test",
         "gateway_models",
         "is_ready",
+        "note_client_left",
         "readiness",
+        "record_refused_call",
         "renew_model_calls",
+        "report_gateway",
     ];
     let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {

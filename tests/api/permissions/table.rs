@@ -23,6 +23,8 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"name": "gpt-4o"}"#,
         "---+-----+-",
     ),
+    ("POST", "/api/models/{model}/test", "", "---+-----+-"),
+    ("POST", "/api/model-prices", "{}", "---+-----+-"),
     ("DELETE", "/api/models/{model}", "", "---+-----+-"),
     ("GET", "/api/model-catalog", "", "-+++----++-"),
     ("GET", "/api/model-calls", "", "-+++++++++-"),

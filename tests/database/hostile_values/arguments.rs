@@ -27,6 +27,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("add_model.provider", "'openai'"),
     ("add_model.upstream", "'gpt-4o'"),
     ("add_model.fallback", "null"),
+    ("update_model_prices.catalog", "'[]'"),
     ("model_id", "<model.id>"),
     ("call_id", "<model call.id>"),
     // people and pages

@@ -104,6 +104,7 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         "name" => json!(format!("named {}", Uuid::now_v7())),
         "templates" => json!([{"key": "a", "title_template": "A"}]),
         "scope" if path == "/api/budgets" => json!("task"),
+        "catalog" => json!([]),
         "upstream" => json!("gpt-4o"),
         "provider" if path == "/api/models" => json!("openai"),
         "unit" => json!("request"),

@@ -1,0 +1,234 @@
+//! A call costs what its provider bills: forms of usage, service tiers, patterns and price updates.
+
+use anyhow::Result;
+use devart_operator::commands::model::checks;
+use serde_json::json;
+
+use super::*;
+use crate::support::api::Api;
+use crate::support::budget::{amount, usd};
+
+/// What a call costs whose provider sends this response.
+async fn cost(world: &World, route: &str, members: Value, response: String) -> Result<Decimal> {
+    let before = world.spent().await?;
+    world.provider.respond_once(response);
+    world
+        .client
+        .post(route, with(request(route, "Hi"), members))
+        .await?
+        .expect(200);
+    let cost = amount(&world.last_call().await, "cost_usd");
+    assert_eq!(world.spent().await? - before, cost);
+    Ok(cost)
+}
+
+#[tokio::test]
+async fn each_providers_form_of_usage_is_charged_as_billed() -> Result<()> {
+    let world = World::start().await?;
+    world
+        .sql(
+            "select devart.set_service_price(
+                       devart.add_model('smart', cached_input_price => 0.1), 'web_search', 0.01),
+                   devart.add_model('embed', 'mock', null, 0.12, 0)",
+        )
+        .await?;
+    let tokens = json!({"prompt_tokens": 100_000, "completion_tokens": 500});
+    for (more, expected) in [
+        (json!({"prompt_cache_hit_tokens": 90_000}), "0.021"),
+        (json!({"cached_tokens": 90_000}), "0.021"),
+        (json!({"num_cached_tokens": 90_000}), "0.021"),
+        (json!({"total_tokens": 101_000}), "0.104"),
+        (json!({"cost": 0.0209}), "0.0209"),
+        (
+            json!({"cost": 0.01, "is_byok": true, "cost_details": {"upstream_inference_cost": 0.2}}),
+            "0.21",
+        ),
+        (json!({"cost_in_usd_ticks": 209_000_000}), "0.0209"),
+        (json!({"cost": 0, "is_byok": false}), "0"),
+        (json!({"cost": 0}), "0.102"),
+        (json!({"cost": -1}), "0.102"),
+    ] {
+        let response = json!({"usage": with(tokens.clone(), more.clone())});
+        assert_eq!(
+            cost(&world, CHAT, json!({}), response.to_string()).await?,
+            usd(expected),
+            "{more}"
+        );
+    }
+    let falling = events(&[
+        json!({"type": "message_start", "message": {"usage": {"input_tokens": 100_000}}}),
+        json!({"type": "message_delta", "usage": {"input_tokens": 0, "output_tokens": 500}}),
+        json!({"type": "message_stop"}),
+    ]);
+    let groq =
+        events(&[json!({"choices": [{"finish_reason": "stop"}], "x_groq": {"usage": tokens}})]);
+    let actions = [
+        "search",
+        "open_page",
+        "open_page",
+        "open_page",
+        "find_in_page",
+        "find",
+    ];
+    let searches = actions.map(|it| json!({"type": "web_search_call", "action": {"type": it}}));
+    let searched = json!({"usage": {"input_tokens": 1000}, "output": searches});
+    let embedded = json!({"usage": {"total_tokens": 100_000}});
+    for (route, members, response, expected) in [
+        (MESSAGES, json!({"stream": true}), falling, "0.102"),
+        (CHAT, json!({"stream": true}), groq, "0.102"),
+        (RESPONSES, json!({}), searched.to_string(), "0.011"),
+        (
+            "/v1/embeddings",
+            json!({"model": "embed"}),
+            embedded.to_string(),
+            "0.012",
+        ),
+    ] {
+        assert_eq!(
+            cost(&world, route, members, response).await?,
+            usd(expected),
+            "{route}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_service_tier_has_its_own_price_or_marks_the_call() -> Result<()> {
+    let world = World::strict().await?;
+    world.sql("select devart.add_model('gpt-5-mini')").await?;
+    // $0.25 and $2 per million; half of that for flex, $0.45 and $3.60 for priority.
+    for (model, tier, expected) in [
+        ("gpt-5-mini", "default", "0.027"),
+        ("gpt-5-mini", "flex", "0.0135"),
+        ("gpt-5-mini", "priority", "0.0486"),
+        ("smart", "priority", "0.104"),
+    ] {
+        let usage = json!({"prompt_tokens": 100_000, "completion_tokens": 1000});
+        let response = json!({"service_tier": tier, "usage": usage}).to_string();
+        let asked = json!({"model": model, "service_tier": "priority"});
+        assert_eq!(
+            cost(&world, CHAT, asked, response).await?,
+            usd(expected),
+            "{tier}"
+        );
+        assert_eq!(world.last_call().await["partly_priced"], model == "smart");
+    }
+    world
+        .sql("select devart.add_model('tight', null, 'gpt-5-mini', budget_usd => 0.036)")
+        .await?;
+    let asked = json!({"model": "tight", "service_tier": "priority"});
+    world
+        .client
+        .post(CHAT, with(request(CHAT, "Hi"), asked))
+        .await?
+        .expect(200);
+    assert_eq!(world.sent()["max_completion_tokens"], 9990);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_pattern_serves_each_match_at_its_own_price_from_one_budget() -> Result<()> {
+    let world = World::strict().await?;
+    world
+        .sql("select devart.add_model('claude-*', 'anthropic', budget_usd => 0.07)")
+        .await?;
+    let response = json!({"usage": {"input_tokens": 10_000, "output_tokens": 1000}});
+    // The cap is what the rest of the budget buys at $5 and $15 per million.
+    for (model, expected, cap) in [
+        ("claude-haiku-4-5-20251001", "0.015", 14_000),
+        ("claude-sonnet-4-5", "0.045", 3666),
+    ] {
+        let charged = cost(
+            &world,
+            MESSAGES,
+            json!({"model": model}),
+            response.to_string(),
+        )
+        .await?;
+        assert_eq!(
+            (charged, &world.sent()["model"]),
+            (usd(expected), &json!(model))
+        );
+        let sent = world.sent()["max_tokens"].as_u64().context("a cap")?;
+        assert!((cap - 50..cap).contains(&sent), "{sent}");
+    }
+    for (route, model, status) in [
+        (MESSAGES, "claude-opus-4-5", 402),
+        (MESSAGES, "claude-unheard-of", 404),
+        (
+            "/v1/messages/count_tokens",
+            "claude-haiku-4-5-20251001",
+            200,
+        ),
+    ] {
+        let body = with(request(MESSAGES, "Hi"), json!({"model": model}));
+        world.client.post(route, body).await?.expect(status);
+    }
+    assert!(
+        world
+            .client
+            .get("/v1/models")
+            .await?
+            .text
+            .contains("claude-opus-4-5")
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = api.client(db.person("admin").await?);
+    admin
+        .post("/api/models", json!({"name": "gpt-4o", "output_price": 10}))
+        .await?
+        .expect(201);
+    let mut session = db.session().await?;
+    assert!(checks::problems(&mut session).await?.is_empty());
+    let entry = json!({
+        "provider": "openai", "model": "gpt-4o", "input_price": 2, "output_price": 8,
+        "as_of": "2026-12-27",
+    });
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("catalog.json");
+    std::fs::write(&file, json!([entry]).to_string())?;
+    for (option, result, prices) in [
+        (" --dry-run", "would be updated", "$2.5 $10"),
+        ("", "updated", "$2 $10"),
+    ] {
+        let said = devart(
+            &admin,
+            &format!("model update-prices --file {}{option}", file.display()),
+        )
+        .await?;
+        let changes = format!("input_token 2.5 2 {result} gpt-4o output_token 10 8 kept");
+        assert!(said.contains(&changes), "{said}");
+        assert!(devart(&admin, "model list").await?.contains(prices));
+    }
+    let upgrade = "update devart.model_catalog set input_price = 1 where model = 'gpt-4o'";
+    sqlx::query(upgrade).execute(&db.owner).await?;
+    assert_eq!(
+        checks::problems(&mut session).await?[0].fix,
+        "devart model update-prices"
+    );
+    assert!(
+        devart(&admin, "model update-prices")
+            .await?
+            .contains("input_token 2 1 updated")
+    );
+    for wrong in [
+        json!({"input_price": -1}),
+        json!({"output_price": null}),
+        json!({"inptu_price": 1}),
+        json!({"service_tiers": {"flex": [1]}}),
+    ] {
+        let body = json!({"catalog": [with(entry.clone(), wrong)]});
+        assert_eq!(
+            admin.post("/api/model-prices", body).await?.expect(422)["field"],
+            "catalog"
+        );
+    }
+    Ok(())
+}
