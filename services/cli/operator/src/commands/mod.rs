@@ -25,6 +25,7 @@ pub mod telegram;
 pub mod token;
 pub mod tool;
 pub mod user;
+pub mod whoami;
 pub mod why;
 pub mod workflow;
 

@@ -1,0 +1,87 @@
+-- Alerts about new approvals, and reminders of those that are still pending.
+
+-- Tells people that they are asked, over each topic that takes alerts.
+create or replace function devart_private.tell_of_question(p_approval devart.approvals)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
+        'approval_id', p_approval.id, 'subject', p_approval.subject,
+        'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
+        'expires_at', p_approval.expires_at))
+$$;
+
+create or replace function devart_private.approvals_after_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.tell_of_question(new);
+    return null;
+end
+$$;
+
+create or replace trigger approvals_after_insert after insert on devart.approvals
+    for each row when (new.status = 'PENDING')
+    execute function devart_private.approvals_after_insert();
+
+-- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
+-- many times.
+create or replace function devart_private.remind_before_expiry()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_count int := 0;
+begin
+    for v_approval in
+        select a.* from devart.approvals a
+        where a.status = 'PENDING' and a.remind_at <= now()
+        order by a.remind_at limit 1000 for update skip locked
+    loop
+        update devart.approvals a
+        set remind_at = (
+            select r.at from (
+                select a.created_at + (a.expires_at - a.created_at) * 0.9 as at) r
+            where r.at > now())
+        where a.id = v_approval.id;
+        if v_approval.expires_at > now() then
+            perform devart_private.tell_of_question(v_approval);
+            v_count := v_count + 1;
+        end if;
+    end loop;
+    return v_count;
+end
+$$;
+
+-- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
+-- time, of all of them in one alert. Returns whether they are now.
+create or replace function devart_private.remind_of_approvals()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_pause interval;
+    v_oldest devart.approvals;
+begin
+    -- By its id, which is as old as the row: there is an index.
+    select a.* into v_oldest from devart.approvals a
+    where a.status = 'PENDING' order by uuid_send(a.id) limit 1;
+    if not found then
+        return 0;
+    end if;
+    v_pause := make_interval(
+        secs => devart_private.setting_number('approval_reminder_seconds')::float8);
+    if v_oldest.created_at > now() - v_pause or exists (
+        select from devart_private.maintenance m where m.approvals_reminded_at > now() - v_pause
+    ) then
+        return 0;
+    end if;
+    perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
+        'waiting', (select count(*) from (
+            select from devart.approvals a where a.status = 'PENDING' limit 1000) w),
+        'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
+        'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
+        'is_from_outside', devart.approval_trust(v_oldest) = 'external'));
+    update devart_private.maintenance m set approvals_reminded_at = now() where m.only_row;
+    return 1;
+end
+$$;
