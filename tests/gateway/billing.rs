@@ -1,7 +1,6 @@
 //! A call costs what its provider bills: forms of usage, service tiers, patterns and price updates.
 
 use anyhow::Result;
-use devart_operator::commands::model::checks;
 use serde_json::json;
 
 use super::*;
@@ -185,14 +184,12 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
         .post("/api/models", json!({"name": "gpt-4o", "output_price": 10}))
         .await?
         .expect(201);
-    let mut session = db.session().await?;
-    assert!(checks::problems(&mut session).await?.is_empty());
+    assert!(!doctor(&db).await?.contains("update-prices"));
     let entry = json!({
         "provider": "openai", "model": "gpt-4o", "input_price": 2, "output_price": 8,
         "as_of": "2026-12-27",
     });
-    let folder = tempfile::tempdir()?;
-    let file = folder.path().join("catalog.json");
+    let file = std::env::temp_dir().join(format!("devart-catalog-{}.json", Uuid::now_v7()));
     std::fs::write(&file, json!([entry]).to_string())?;
     for (option, result, prices) in [
         (" --dry-run", "would be updated", "$2.5 $10"),
@@ -207,12 +204,10 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
         assert!(said.contains(&changes), "{said}");
         assert!(devart(&admin, "model list").await?.contains(prices));
     }
+    std::fs::remove_file(file)?;
     let upgrade = "update devart.model_catalog set input_price = 1 where model = 'gpt-4o'";
     sqlx::query(upgrade).execute(&db.owner).await?;
-    assert_eq!(
-        checks::problems(&mut session).await?[0].fix,
-        "devart model update-prices"
-    );
+    assert!(doctor(&db).await?.contains("the prices of gpt-4o differ"));
     assert!(
         devart(&admin, "model update-prices")
             .await?

@@ -1,7 +1,6 @@
 //! Whether a model works: providers, health, tests, alerts, and the record of refused calls.
 
 use anyhow::Result;
-use devart_operator::commands::model::checks;
 use devart_stack::ports;
 use serde_json::json;
 
@@ -50,12 +49,7 @@ async fn the_commands_show_whether_a_model_works() -> Result<()> {
             .expect_err(model);
         assert!(error.to_string().contains(words), "{error}");
         assert!(devart(&admin, "model list").await?.contains(words));
-        let problems = checks::problems(&mut world.db.session().await?).await?;
-        assert!(
-            problems
-                .iter()
-                .any(|it| it.is_fatal && it.what.contains(words))
-        );
+        assert!(doctor(&world.db).await?.contains(words));
     }
     let call = world.last_call().await;
     let short = &call["id"].as_str().context("an id")?[28..];

@@ -217,3 +217,14 @@ async fn devart(user: &Http, arguments: &str) -> Result<String> {
         .collect::<Vec<_>>()
         .join(" "))
 }
+
+/// What `devart doctor` prints about a database.
+async fn doctor(db: &Database) -> Result<String> {
+    let mut command = tokio::process::Command::new(program::path("devart")?);
+    command
+        .arg("doctor")
+        .current_dir("/")
+        .env_clear()
+        .env("DATABASE_URL", db.url());
+    Ok(String::from_utf8(command.output().await?.stdout)?)
+}

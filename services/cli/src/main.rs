@@ -12,9 +12,9 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate, model,
-    outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, tool, user, whoami, why, workflow,
+    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
+    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
+    telegram, token, tool, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;

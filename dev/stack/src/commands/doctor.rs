@@ -10,6 +10,7 @@ use devart_common::installation::Installation;
 use devart_common::layout::{Layout, cache_dir, target_dir};
 use devart_deployment::checks::Finding::{self, Good, Hint};
 use devart_deployment::checks::{Check, bad, report};
+use devart_deployment::model_checks;
 use devart_kit::strong_secret::require_signing_secret;
 use devart_mocks::mail::INSTEAD_OF;
 use sqlx::{Connection, PgConnection};
@@ -322,8 +323,10 @@ async fn database(layout: &Layout) -> Vec<Check> {
             .await
             .unwrap_or_else(|error| bad(format!("{error:#}"), "devart migrate")),
     };
+    let mut checks = vec![version, preload, newcomers, walls];
+    checks.extend(model_checks::run(&mut connection).await);
     let _ = connection.close().await;
-    vec![version, preload, newcomers, walls]
+    checks
 }
 
 /// Whether agents can have sandboxes, as `runner_at_work` decides it.

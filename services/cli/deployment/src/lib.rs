@@ -15,6 +15,7 @@ pub mod files;
 pub mod gateway;
 pub mod health;
 pub mod logins;
+pub mod model_checks;
 pub mod probe;
 pub mod realtime;
 pub mod requirements;

@@ -5,7 +5,7 @@ use devart_operator::people;
 use devart_operator::target::Target;
 
 use crate::checks::{Check, Finding, bad, report};
-use crate::{health, requirements};
+use crate::{health, model_checks, requirements};
 
 /// Checks the database of `DATABASE_URL`, its server and its services.
 pub async fn run() -> Result<()> {
@@ -28,6 +28,7 @@ pub async fn run() -> Result<()> {
         .any(|it| it.name == "migrations" && it.outcome.is_ok())
     {
         checks.extend(accounts(&target).await);
+        checks.extend(model_checks::run(&mut target.connect().await?).await);
     }
     for part in parts {
         let fix = match part.name {

@@ -1,6 +1,5 @@
 //! `devart model`: the models that the gateway can call.
 
-pub mod checks;
 mod through_api;
 
 use std::path::PathBuf;
