@@ -12,9 +12,9 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, costs, github, knowledge, login, marketplace, migrate, model,
-    outbox, restore, sandbox, schedule, service, service_account, settings, stop, task, telegram,
-    token, tool, user, whoami, why, workflow,
+    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
+    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
+    telegram, token, tool, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -77,9 +77,12 @@ enum Command {
     /// Register and manage agents
     #[command(subcommand)]
     Agent(Agent),
-    /// Models that the gateway can call: add, list, remove
+    /// Models that the gateway can call: add, list, test, remove
     #[command(subcommand)]
     Model(model::Model),
+    /// List and show model calls
+    #[command(subcommand)]
+    Call(call::Call),
     /// Run untrusted code in sandboxes
     #[command(subcommand)]
     Sandbox(sandbox::Sandbox),
@@ -192,6 +195,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Budget(command) => budget::run(command).await,
         Command::Tool(command) => tool::run(command).await,
         Command::User(command) => user::run(command).await,
+        Command::Call(command) => call::run(command).await,
         Command::Model(command) => model::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,
         Command::ServiceAccount(command) => service_account::run(command).await,

@@ -15,12 +15,12 @@ use time::format_description::well_known::Rfc3339;
 use tokio::sync::oneshot;
 
 use crate::credential::Credential;
+use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::Call;
 use crate::providers;
 use crate::relay::Whole;
 use crate::request::ModelRequest;
-use crate::route::Route;
 use crate::state::Gateway;
 use crate::store::Model;
 
@@ -39,7 +39,7 @@ const PREFIXES: [&str; 3] = ["/v1", "/v1/v1", ""];
 pub fn router(gateway: Arc<Gateway>) -> Router {
     let mut router = Router::new();
     for prefix in PREFIXES {
-        for route in Route::ALL {
+        for route in Endpoint::ALL {
             let handler = async move |State(gateway), request| {
                 let served = serve(gateway, route, request).await;
                 served.unwrap_or_else(|error| error.respond(route))
@@ -56,26 +56,45 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
 
 async fn serve(
     gateway: Arc<Gateway>,
-    route: Route,
+    route: Endpoint,
     request: Request,
 ) -> Result<Response, GatewayError> {
     let (head, body) = request.into_parts();
     let caller = Credential::of(&head.headers)?;
     let body = tokio::time::timeout(BODY_TIMEOUT, read_body(body)).await;
-    let body = body.map_err(|_| GatewayError::invalid_request("The body did not arrive."))??;
+    let timed_out = |_| {
+        Err(GatewayError::invalid_request(
+            "Timed out reading the request body.",
+        ))
+    };
+    let request = body
+        .unwrap_or_else(timed_out)
+        .and_then(|body| ModelRequest::parse(route, body));
+    if let Err(error) = &request
+        && route != Endpoint::CountTokens
+    {
+        gateway
+            .store
+            .record_refusal(&caller, route, None, error)
+            .await;
+    }
+    // OpenAI's and Anthropic's libraries send this.
+    let retries = head.headers.get("x-stainless-retry-count");
     let call = Call {
         caller,
-        request: Arc::new(ModelRequest::parse(route, body)?),
+        request: Arc::new(request?),
+        is_retry: retries.is_some_and(|count| count != "0"),
+        test_of: None,
         query: head.uri.query().map(str::to_owned),
         headers: passed_on(&head.headers),
     };
-    if route == Route::CountTokens {
+    if route == Endpoint::CountTokens {
         return count_tokens(&gateway, call).await;
     }
     let (client, response) = oneshot::channel();
     gateway.tasks.spawn(call.run(Arc::clone(&gateway), client));
     response.await.map_err(|_| {
-        let message = "The gateway failed. Its log says why.";
+        let message = "Internal error. See the gateway's log.";
         GatewayError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal_error", message)
     })
 }
@@ -92,7 +111,8 @@ pub async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
     while length <= MOST_DISCARDED
         && let Some(frame) = body.frame().await
     {
-        let frame = frame.map_err(|_| GatewayError::invalid_request("The body was cut off."))?;
+        let frame =
+            frame.map_err(|_| GatewayError::invalid_request("The request body is incomplete."))?;
         let data = frame.into_data().unwrap_or_default();
         length += data.len();
         match length <= LARGEST_BODY {
@@ -114,22 +134,28 @@ fn passed_on(headers: &HeaderMap) -> HeaderMap {
         .collect()
 }
 
-async fn models(gateway: &Gateway, caller: &Credential) -> Result<Vec<Model>, GatewayError> {
-    let models = gateway.store.models(caller).await;
+async fn models(
+    gateway: &Gateway,
+    caller: &Credential,
+    name: Option<&str>,
+) -> Result<Vec<Model>, GatewayError> {
+    let models = gateway.store.models(caller, name).await;
     let models = models.map_err(|error| GatewayError::database(&error))?;
     models.ok_or_else(|| caller.rejected())
 }
 
 /// Free, so nothing is held or recorded.
 async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, GatewayError> {
-    let (request, models) = (&call.request, models(gateway, &call.caller).await?);
-    let model = models.iter().find(|model| model.name == request.model);
-    let model = model.ok_or_else(|| GatewayError::unknown_model(&request.model))?;
+    let request = &call.request;
+    let model = models(gateway, &call.caller, Some(&request.model))
+        .await?
+        .pop();
+    let model = model.ok_or_else(|| GatewayError::unknown_model(&request.model, &[]))?;
     let provider = gateway.providers.get(&model.provider);
     let provider =
         provider.ok_or_else(|| GatewayError::unknown_provider(&model.name, &model.provider))?;
     let unreachable = |cause: String| GatewayError::unreachable(&provider.name, &cause);
-    let body = request.for_provider(&model.upstream, None, false);
+    let body = request.edited(&[("model", json!(model.upstream))], &[]);
     let sent = provider.post(request.route, call.query.as_deref(), call.headers, body);
     let upstream = sent.await.map_err(providers::cause).map_err(unreachable)?;
     let whole = Whole::read(upstream, || ()).await;
@@ -139,7 +165,7 @@ async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, Gateway
 
 /// One list with the members of both OpenAI's and Anthropic's.
 async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) -> Response {
-    let listed = async { models(&gateway, &Credential::of(&headers)?).await };
+    let listed = async { models(&gateway, &Credential::of(&headers)?, None).await };
     let models = match listed.await {
         Ok(models) => models,
         Err(error) => return error.respond(format_of(&headers)),
@@ -160,7 +186,7 @@ async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) ->
 }
 
 async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response {
-    let paths = Route::ALL.map(|route| format!("/v1{}", route.path()));
+    let paths = Endpoint::ALL.map(|route| format!("/v1{}", route.path()));
     let message = format!(
         "The gateway does not serve {method} {}. It serves POST {}, and GET /v1/models.",
         uri.path(),
@@ -172,13 +198,13 @@ async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response
 /// For a client that finds no free connection.
 pub fn too_many_connections() -> Response {
     let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "Too many connections.");
-    GatewayError::transient(status, "too_many_connections", message).respond(Route::Chat)
+    GatewayError::transient(status, "too_many_connections", message).respond(Endpoint::Chat)
 }
 
 /// A route whose error format the client reads, where the path does not tell.
-fn format_of(headers: &HeaderMap) -> Route {
+fn format_of(headers: &HeaderMap) -> Endpoint {
     match headers.contains_key("anthropic-version") {
-        true => Route::Messages,
-        false => Route::Chat,
+        true => Endpoint::Messages,
+        false => Endpoint::Chat,
     }
 }
