@@ -98,7 +98,11 @@ fn servers(program: &Program, variables: &Variables, continues_session: bool) ->
     let root = variables.get("DEVART_GATEWAY_URL");
     let root = root.map_or("", String::as_str);
     // A continued session does not repeat its earlier calls, so its reads must not be replayed.
-    let query = if continues_session { "?resume=1" } else { "" };
+    let query = if continues_session {
+        "?resumed=true"
+    } else {
+        ""
+    };
     let server = |name: &String| (name.clone(), format!("{root}/mcp/{name}{query}"));
     program.tools.iter().map(server).collect()
 }
