@@ -25,7 +25,11 @@ export default ts.config(
     files: ["src/**"],
     rules: {
       "no-restricted-imports": ["error", {
-        patterns: [{ regex: "^[^.]", message: "The SDK needs only fetch and other web APIs." }],
+        patterns: [{
+          regex: "^[^.]",
+          allowTypeImports: true,
+          message: "The SDK needs only fetch and other web APIs.",
+        }],
       }],
     },
   },

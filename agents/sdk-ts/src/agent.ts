@@ -1,6 +1,11 @@
+import { currentContext } from "./context.js";
+import { ApiError } from "./errors.js";
+import { gatewayFetch } from "./gateway-fetch.js";
+import type { GatewayOptions } from "./gateway.js";
 import { type Logger, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
-import type { TaskRecord } from "./task.js";
+import { leaseOf, type Task, type TaskRecord } from "./task.js";
+import { callTool, type ToolOptions } from "./tools.js";
 import { Transport } from "./transport.js";
 import { type Handler, type RunOptions, Worker } from "./worker.js";
 
@@ -21,15 +26,15 @@ export interface AgentOptions {
 export class Agent {
   readonly #api: Transport;
   readonly #logger: Logger;
+  readonly #key: string;
+  readonly #fetch: typeof fetch;
   #worker: Pick<Worker<unknown>, "stop" | "requeue"> | undefined;
 
   constructor(options: AgentOptions = {}) {
-    this.#api = new Transport(
-      options.apiUrl ?? required("DEVART_API_URL", "apiUrl"),
-      options.apiKey ?? required("DEVART_API_KEY", "apiKey"),
-      options.retrySeconds ?? 30,
-      options.fetch ?? fetch,
-    );
+    const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl");
+    this.#key = options.apiKey ?? required("DEVART_API_KEY", "apiKey");
+    this.#fetch = options.fetch ?? fetch;
+    this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch);
     this.#logger = options.logger ?? console;
   }
 
@@ -54,6 +59,74 @@ export class Agent {
   stop({ requeue = false }: { requeue?: boolean } = {}): void {
     this.#worker?.stop();
     if (requeue) this.#worker?.requeue();
+  }
+
+  /**
+   * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
+   * parameter has the model's arguments; a second one is the framework's context and is not
+   * recorded. Results are plain JSON, as for steps. A rejected call throws `ToolRejected`.
+   * Outside a task the function just runs, unless the call needs approval.
+   */
+  tool<Args extends unknown[], Result>(
+    name: string,
+    work: (...args: Args) => Result,
+    options: ToolOptions<Args[0]> = {},
+  ): (...args: Args) => Promise<Awaited<Result>> {
+    if (typeof name !== "string" || !/^[^\s/]{1,128}$/u.test(name)) {
+      throw new TypeError("a tool's name must have 1 to 128 characters and no slash or space");
+    }
+    if (typeof work !== "function") throw new TypeError(`tool ${name} must be a function`);
+    const { approval: asks = false } = options;
+    const effect = asks ? "once" : (options.effect ?? "idempotent");
+    if (!["pure", "idempotent", "once"].includes(effect)) {
+      throw new TypeError("effect must be pure, idempotent or once");
+    }
+    const given = leaseOf(options.task);
+    return async (...args): Promise<Awaited<Result>> => {
+      // An approver would not see them, and calls that differ only there would look identical.
+      if (args.slice(1).some((it) => it !== undefined && (typeof it !== "object" || Array.isArray(it)))) {
+        throw new TypeError(`tool ${name} must take its arguments as one object`);
+      }
+      const decision: unknown = typeof asks === "function" ? await asks(args[0]) : asks;
+      const call = { tool: name, effect, approval: Boolean(decision) };
+      const lease = given ?? currentContext()?.lease;
+      if (lease) return (await callTool(lease, call, args[0], () => work(...args))) as Awaited<Result>;
+      if (this.#worker) throw new Error(`tool ${name} has no current task: pass the option task`);
+      if (call.approval) throw new Error(`tool ${name} needs approval, so it runs only in a task`);
+      return await work(...args);
+    };
+  }
+
+  /**
+   * Returns the options for a model client that finds the current task at each request, so that one
+   * client serves all tasks: `new OpenAI(await agent.gateway())`.
+   */
+  async gateway(): Promise<GatewayOptions & { fetch: typeof fetch }> {
+    const root = await this.#gatewayRoot();
+    const send = gatewayFetch({ root, fetch: this.#fetch });
+    return { baseURL: `${root}/v1`, apiKey: "no-task", fetch: send };
+  }
+
+  /**
+   * Returns the URL of a tool server behind the gateway, and a `fetch` for the MCP client's
+   * transport. The client can connect outside a task, but it lists and calls tools only in one.
+   */
+  async mcpServer(
+    name: string,
+    { task }: { task?: Task } = {},
+  ): Promise<{ url: string; fetch: typeof fetch }> {
+    const root = await this.#gatewayRoot();
+    const options = { root, fetch: this.#fetch, lease: leaseOf(task), handshakeKey: this.#key };
+    return { url: `${root}/mcp/${encodeURIComponent(name)}`, fetch: gatewayFetch(options) };
+  }
+
+  async #gatewayRoot(): Promise<string> {
+    const url =
+      variable("DEVART_GATEWAY_URL") ??
+      (await this.#api.request<{ url: string | null }>("GET", "/api/gateway")).url;
+    if (url) return url.replace(/(\/v1)?\/*$/, "");
+    const detail = "no model gateway is configured: set GATEWAY_URL for the API";
+    throw new ApiError("no_gateway", 503, detail);
   }
 
   /** Reads a task that this agent claimed or created. */

@@ -44,6 +44,11 @@ export class StepRefused extends TaskFailed {
   }
 }
 
+/** A tool call was rejected or its request expired. The message has the approver's comment. */
+export class ToolRejected extends Error {
+  override name = "ToolRejected";
+}
+
 /** Throw this from a handler to leave the task to other agents. */
 export class TaskDeclined extends Error {
   override name = "TaskDeclined";

@@ -6,6 +6,7 @@ export {
   TaskFailed,
   TaskStopped,
   TaskWaits,
+  ToolRejected,
 } from "./errors.js";
 export type { GatewayOptions } from "./gateway.js";
 export type { Logger } from "./runtime.js";
@@ -21,4 +22,5 @@ export type {
   WaitOptions,
 } from "./task.js";
 export type { TaskLog } from "./task-log.js";
+export type { ToolOptions } from "./tools.js";
 export type { Handler, RunOptions } from "./worker.js";

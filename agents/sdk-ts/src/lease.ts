@@ -1,4 +1,5 @@
 import { ApiError, StepRefused, TaskWaits } from "./errors.js";
+import { Parallel } from "./parallel.js";
 import type { Logger } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { LogBuffer } from "./task-log.js";
@@ -9,6 +10,13 @@ export class Lease {
   readonly logs: LogBuffer;
   /** The reason of a stop or pause that applies to the task. */
   stopReason: string | undefined;
+  readonly parallel = new Parallel(this);
+  /** How often each tool was called with the same arguments. */
+  readonly occurrences = new Map<string, number>();
+  /** An error from a tool that ends the attempt, even if a framework catches it. */
+  interruption: Error | undefined;
+  /** This attempt's key, once it was requested. */
+  gatewayKey: string | undefined;
   readonly #ended = new AbortController();
   /** Aborts when the task is no longer this agent's. */
   readonly signal: AbortSignal = this.#ended.signal;
@@ -32,6 +40,23 @@ export class Lease {
     const method = action === "status" ? "PUT" : "POST";
     const path = `/api/tasks/${task_id}/${action}`;
     return this.api.request<T>(method, path, { ...body, lease_token }, options);
+  }
+
+  async gateway(): Promise<Api["GatewayAccess"]> {
+    const access = await this.send<Api["GatewayAccess"]>("gateway", {});
+    this.gatewayKey = access.api_key;
+    return access;
+  }
+
+  /** Returns whether the gateway has suspended the task. A framework may hide its response. */
+  async isSuspended(): Promise<boolean> {
+    if (!this.gatewayKey) return false;
+    const path = `/api/tasks/${this.task.task_id}`;
+    const options = { timeoutSeconds: 2, retrySeconds: 0 };
+    return this.api.request<Api["Task"]>("GET", path, undefined, options).then(
+      (task) => task.status === "AWAITING_APPROVAL",
+      () => false,
+    );
   }
 
   /** Runs a request that may make the task wait. Logs go first, since they need the lease. */

@@ -25,7 +25,8 @@ const YEAR_SECONDS = 365 * 86_400;
 export function outcomeOfError(error: unknown): Outcome | undefined {
   const refusal = gatewayRefusal(error);
   if (refusal?.endedLease) return undefined;
-  if (error instanceof TaskStopped || refusal?.code === "stopped" || refusal?.code === "paused") {
+  const code = error instanceof ApiError ? error.code : refusal?.code;
+  if (error instanceof TaskStopped || code === "stopped" || code === "paused") {
     return { action: "release", body: {} };
   }
   if (error instanceof TaskDeclined) {
@@ -70,6 +71,7 @@ async function deliver(lease: Lease, { action, body }: Outcome, logger: Logger):
       return;
     } catch (error) {
       if (isLeaseGone(error)) {
+        if (await lease.isSuspended()) return;
         logger.warn(`dropped the outcome of task ${task_id}: ${error.message}`);
         return;
       }

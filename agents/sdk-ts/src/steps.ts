@@ -48,8 +48,10 @@ export class Steps {
     try {
       // The API may not have received the failure, and would let the step run again unapproved.
       if (step.error !== undefined) await this.#fail(step.name, step.error).catch(ignoreConflict);
-      const permit = await this.#begin(step.name, effect);
-      const result = permit.status === "DONE" ? permit.result : await this.#execute(step, work);
+      const result = await this.lease.parallel.run(
+        () => this.#begin(step.name, effect),
+        (permit) => (permit.status === "DONE" ? permit.result : this.#execute(step, work)),
+      );
       this.#unfinished.delete(key);
       return result ?? null;
     } finally {

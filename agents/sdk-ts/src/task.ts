@@ -42,6 +42,14 @@ export interface Child {
 }
 
 const WEEK_SECONDS = 7 * 86_400;
+const leases = new WeakMap<object, Lease>();
+
+/** Returns the lease behind a `task` option. */
+export function leaseOf(task: Task | undefined): Lease | undefined {
+  const lease = task && leases.get(task);
+  if (task && !lease) throw new TypeError("task must be the task that the handler received");
+  return lease;
+}
 
 /**
  * A claimed task. Each attempt runs the handler from the top, and finished steps and waits return
@@ -79,6 +87,7 @@ export class Task<Payload = unknown> {
     this.log = lease.logs.writer;
     this.#lease = lease;
     this.#steps = new Steps(lease);
+    leases.set(this, lease);
   }
 
   /** Set while a stop or pause applies to the task. A long handler then throws `TaskStopped`. */
@@ -101,7 +110,7 @@ export class Task<Payload = unknown> {
    * The task then waits for approval without using a retry.
    */
   async gateway(): Promise<GatewayOptions> {
-    return gatewayOptions(await this.#lease.send("gateway", {}));
+    return gatewayOptions(await this.#lease.gateway());
   }
 
   /** Waits for an event, which may already exist. Returns null on timeout. */
@@ -150,7 +159,7 @@ export class Task<Payload = unknown> {
       task_id: task.task_id,
       lease_token: task.lease_token,
     };
-    const approval = await this.#lease.mayWait(() =>
+    const approval = await this.#mayWait(() =>
       api.request<Approval>("POST", "/api/approvals", body, withNewKey()),
     );
     if (approval.status === "PENDING") this.#lease.leave(`approval of ${options.summary ?? key}`);
@@ -166,9 +175,13 @@ export class Task<Payload = unknown> {
     return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
   }
 
+  #mayWait<T>(request: () => Promise<T>): Promise<T> {
+    return this.#lease.parallel.whenIdle(() => this.#lease.mayWait(request));
+  }
+
   async #wait<Outcome>(key: string, wait: Omit<Api["NewWait"], "lease_token">): Promise<Outcome> {
     const step = this.#steps.nextName(key);
-    const response = await this.#lease.mayWait(() =>
+    const response = await this.#mayWait(() =>
       this.#lease.send<Api["Wait"]>("wait", { ...wait, step }, withNewKey()),
     );
     if (response.waiting) this.#lease.leave(step);

@@ -1,4 +1,6 @@
-import { ApiError, hasStatus, TaskStopped, TaskWaits } from "./errors.js";
+import { loadContext, withContext } from "./context.js";
+import { ApiError, hasStatus, TaskFailed, TaskStopped, TaskWaits } from "./errors.js";
+import { gatewayRefusal } from "./gateway.js";
 import { Heartbeat } from "./heartbeat.js";
 import { Lease } from "./lease.js";
 import { type Outcome, outcomeOfError, report } from "./outcome.js";
@@ -26,6 +28,9 @@ export interface RunOptions {
 const MAX_CLAIM = 100;
 // About 20 seconds. After a longer outage, the leases of a lost response are about to expire.
 const ATTEMPTS_PER_CLAIM = 8;
+const STALE_KEY =
+  "the model client has the gateway key of an earlier task or attempt. Create it with " +
+  "agent.gateway(), or in each attempt with task.gateway()";
 
 /** The loop behind `Agent.run`. */
 export class Worker<Payload> {
@@ -64,6 +69,7 @@ export class Worker<Payload> {
     const heartbeats = this.#heartbeat.run(finished.signal);
     const unlisten = this.#options.handleSignals ? onSignals(() => this.#onSignal()) : undefined;
     try {
+      await loadContext();
       await this.#claimUntilStopped();
     } finally {
       while (this.#running.size > 0) await this.#nextTaskEnd();
@@ -146,6 +152,8 @@ export class Worker<Payload> {
     this.#heartbeat.add(lease);
     try {
       const outcome = await this.#handle(lease);
+      const wouldWarn = lease.signal.reason instanceof ApiError || outcome?.action === "report-failure";
+      if (wouldWarn && (await lease.isSuspended())) return;
       if (lease.signal.reason instanceof ApiError && outcome) {
         this.logger.warn(`dropped the outcome of task ${id}: ${lease.signal.reason.message}`);
       }
@@ -167,10 +175,13 @@ export class Worker<Payload> {
 
   async #handle(lease: Lease): Promise<Outcome | undefined> {
     try {
-      const result = await this.handler(new Task(lease));
+      const result = await withContext({ lease, enclosing: [] }, () => this.handler(new Task(lease)));
+      if (lease.interruption) throw lease.interruption;
       return { action: "status", body: { status: "DONE", result } };
     } catch (error) {
-      return error instanceof TaskWaits && lease.signal.aborted ? undefined : outcomeOfError(error);
+      if (error instanceof TaskWaits && lease.signal.aborted) return undefined;
+      const isStale = !lease.gatewayKey && gatewayRefusal(error)?.code === "lease_ended";
+      return outcomeOfError(isStale ? new TaskFailed(STALE_KEY) : (lease.interruption ?? error));
     }
   }
 

@@ -6,22 +6,23 @@ import asyncio
 import functools
 import os
 import threading
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Callable, Coroutine, Generator, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from decimal import Decimal
 from types import TracebackType
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar, overload
 
 from devart._core.json_form import Hook
 from devart._core.logs import get_logger
 from devart._core.models import PayloadT, Task, Units
-from devart._core.task_in_hand import NoTask
+from devart._core.task_in_hand import NoTask, task_in_hand
 from devart._core.threads import in_thread
 from devart._money.gateway import GatewayOptions
 from devart._money.spend import Spend
 from devart._sandbox.sandbox import Sandbox
 from devart._steps.steps import Step
+from devart._tools.tools import Tools
 from devart.agent import AgentSDK, environment
 
 _log = get_logger("devart.async_agent")
@@ -47,7 +48,13 @@ def _in_thread(
     return call
 
 
-class AsyncAgentSDK:
+class _AwaitableOptions(dict[str, Any]):
+    def __await__(self) -> Generator[None, None, dict[str, Any]]:
+        yield from ()
+        return dict(self)
+
+
+class AsyncAgentSDK(Tools):
     """`AgentSDK` for asyncio programs, with the same arguments and methods, awaited.
 
     ::
@@ -218,12 +225,28 @@ class AsyncAgentSDK:
     pause = _in_thread(AgentSDK.pause)
     resume = _in_thread(AgentSDK.resume)
 
-    async def gateway(self, task: Task | None = None) -> GatewayOptions:
-        """Return the arguments for a model client: `AsyncOpenAI(**await sdk.gateway(task))`.
+    @overload
+    def gateway(self, task: Task) -> Coroutine[Any, Any, GatewayOptions]: ...
 
-        See `AgentSDK.gateway`.
+    @overload
+    def gateway(self, task: None = None) -> Any: ...
+
+    def gateway(self, task: Task | None = None) -> Any:
+        """Return the arguments for a model client; see `AgentSDK.gateway`.
+
+        Outside a handler, write `AsyncOpenAI(**sdk.gateway())`. Inside one, or with a task, await
+        the result: `AsyncOpenAI(**await sdk.gateway(task))`.
         """
-        return await self.in_thread(functools.partial(self.sdk.gateway, task))
+        if task is None and task_in_hand() is None:
+            return _AwaitableOptions(self.sdk.gateway())
+        return self.in_thread(functools.partial(self.sdk.gateway, task))
+
+    def mcp_server(self, name: str, task: Task | None = None) -> Any:
+        """Return a tool server's `url` and `auth`; see `AgentSDK.mcp_server`. Not a coroutine."""
+        return self.sdk.mcp_server(name, task)
+
+    def _blocking_client(self) -> AgentSDK:
+        return self.sdk
 
     def step(
         self,

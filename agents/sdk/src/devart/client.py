@@ -33,6 +33,7 @@ from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
 from devart._steps.durable import Durable
+from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
 from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience, Transport
@@ -55,12 +56,16 @@ _HEARTBEAT_PATIENCE = Patience(answer_seconds=10.0, retry_seconds=0.0)
 _LEAVING_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=5.0)
 # Whoever connects to a broker tries again by itself.
 _LOGIN_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
+# The status only decides what is logged.
+_STATUS_PATIENCE = Patience(answer_seconds=2.0, retry_seconds=0.0)
 _MAX_ERROR_CHARACTERS = 10_000
 _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
-class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs):
+class Client(
+    Money, Gateway, Durable, Tools, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs
+):
     """An agent's HTTP connection to devart. Thread-safe.
 
     Every call is safe to repeat and is retried with backoff when no response arrives. Any method
@@ -591,6 +596,17 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
 
     def _in_use(self) -> AbstractContextManager[object]:
         return self._transport.in_use()
+
+    def _blocking_client(self) -> Client:
+        return self
+
+    def _is_consuming(self) -> bool:
+        return self._at_work.is_set()
+
+    def _status_now(self, task: Task) -> str:
+        path, read = f"/api/tasks/{task.id}", TaskRecord.from_json
+        record: TaskRecord = self._call("GET", path, None, _STATUS_PATIENCE, read=read)
+        return record.status
 
     async def _in_thread(
         self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None

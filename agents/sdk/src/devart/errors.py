@@ -14,6 +14,8 @@ from devart._core.errors import (
     TaskFailed,
     TaskStopped,
     TaskWaits,
+    ToolError,
+    ToolRejected,
     TooMany,
     Unauthorized,
     Unavailable,
@@ -34,6 +36,8 @@ __all__ = [
     "TaskStopped",
     "TaskWaits",
     "TooMany",
+    "ToolError",
+    "ToolRejected",
     "Unauthorized",
     "Unavailable",
 ]

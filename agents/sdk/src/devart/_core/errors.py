@@ -220,6 +220,14 @@ class StepRefused(TaskFailed, ValueError):
         super().__init__(message, retryable=False)
 
 
+class ToolError(Exception):
+    """A tool call has no result. The message is meant for the model."""
+
+
+class ToolRejected(ToolError):
+    """A tool call was rejected or its request expired. The message has the approver's comment."""
+
+
 class TaskStopped(Exception):
     """Raise this in a handler when `task.should_stop` is true.
 

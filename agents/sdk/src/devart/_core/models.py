@@ -14,6 +14,7 @@ from datetime import datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Generic
 
+from devart._core.attempt import Attempt
 from devart._core.claimed_hold import ClaimedHold
 from devart._core.lost_lease import LostLease
 from devart._core.pull_request import PullRequest
@@ -63,6 +64,7 @@ class Task(Generic[PayloadT]):
         stop_notice: internal state of `should_stop`.
         step_names: internal state of this attempt's steps.
         pull_request: the pull request in the payload, if any.
+        attempt_state: internal state of this attempt's tool calls and gateway key.
     """
 
     id: str
@@ -84,6 +86,7 @@ class Task(Generic[PayloadT]):
     stop_notice: StopNotice = field(default_factory=StopNotice, repr=False)
     step_names: StepNames = field(default_factory=StepNames, repr=False)
     pull_request: PullRequest | None = field(default=None, repr=False)
+    attempt_state: Attempt = field(default_factory=Attempt, repr=False)
 
     @classmethod
     def from_json(cls: type[Task[Any]], row: Mapping[str, Any]) -> Task[Any]:

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import functools
+import json
 import os
 from collections.abc import Mapping
-from typing import Any, TypedDict
+from typing import Any, TypedDict, cast
+from urllib.parse import quote
 
-from devart._core.errors import NotFound
+from devart._core import arguments
+from devart._core.errors import NotFound, Unavailable
 from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._core.task_in_hand import task_in_hand
+from devart._money.current_key import CurrentHeaders, CurrentKey, bearer_auth
 from devart._transport.calls import Calls
 from devart._transport.proxies import proxy_in_the_way
+from devart._transport.transport import Transport
 
 _log = get_logger("devart.gateway")
 
@@ -27,47 +32,116 @@ class GatewayOptions(TypedDict):
 class Gateway(Calls):
     """Access to the model gateway. A part of `Client`."""
 
+    _transport: Transport
+
     def gateway(self, task: Task[Any] | None = None) -> GatewayOptions:
-        """Return the base URL and key that make a model client call devart's gateway for a task.
+        """Return the arguments that make a model client call devart's gateway.
 
         ::
 
-            client = OpenAI(**sdk.gateway(task))
+            client = OpenAI(**sdk.gateway())
 
         The gateway reserves each call against the budgets, records it with the task, and replays
-        it for $0 after a crash or a wait. If a call is over budget, let the client's exception
-        propagate: the task waits for approval without using a retry, then runs again.
+        it for $0 after a crash or a wait. If a call is over budget, the task waits for approval
+        without using a retry, then runs again.
 
-        The key is valid as long as the task's lease, so create one client per task.
-        `DEVART_GATEWAY_URL` overrides the address that the API reports.
+        Create the client once, outside the handler: it finds the current task at each request.
+        The arguments then include `default_headers`. `DEVART_GATEWAY_URL` overrides the address
+        that the API reports.
 
         Args:
-            task: the task to bill; None for the running handler's task.
+            task: binds the client to this attempt of one task, for threads that have no current
+                task and for clients other than those of `openai` and `anthropic`.
 
         Raises:
             LeaseLost: the task is no longer this agent's.
             NotFound: the API is older than 0.4.0.
-            RuntimeError: no task is given and no handler is running in this thread.
             Unavailable: the API has no gateway configured (`no_gateway`).
         """
-        task = task or task_in_hand()
+        if task is not None:
+            url, fixed = self._request_access(task)
+            return {"base_url": f"{url}/v1", "api_key": fixed}
+        creator = task_in_hand()
+        url, text = self._request_access(creator) if creator else (self._address(), "no-task")
+        key = CurrentKey(text)
+        # A client that a handler created also works in that handler's plain threads.
+        key.find = lambda: self._key(task_in_hand() or creator, "gateway(task=task)")
+        options: dict[str, Any] = {"base_url": f"{url}/v1", "api_key": key}
+        if creator is None:
+            options["default_headers"] = CurrentHeaders(key.find)
+        return cast(GatewayOptions, options)
+
+    def mcp_server(self, name: str, task: Task[Any] | None = None) -> Any:
+        """Return a dict with the `url` and `auth` of a tool server behind the gateway.
+
+        ::
+
+            async with MCPServerStreamableHttp(sdk.mcp_server("git")) as server: ...
+
+        `auth` is an `Auth` of httpx and httpx2. A client can connect outside a task, but it lists
+        and calls tools only in one.
+
+        Args:
+            name: the server's name in the gateway's configuration.
+            task: None for the task that is current at each request.
+
+        Raises:
+            Unavailable: the API has no gateway configured (`no_gateway`).
+        """
+        path = quote(arguments.identifier("name", name), safe="")
+
+        def find(body: bytes) -> str:
+            found = task or task_in_hand()
+            if found is None and not json.loads(body or "{}").get("method", "").startswith(
+                "tools/"
+            ):
+                return self._transport.api_key
+            return self._key(found, "mcp_server(name, task=task)")
+
+        return {"url": f"{self._address()}/mcp/{path}", "auth": bearer_auth(find, self._in_thread)}
+
+    def _key(self, task: Task[Any] | None, remedy: str) -> str:
         if task is None:
-            raise RuntimeError("gateway() needs a task outside of a handler: call gateway(task)")
+            raise RuntimeError(
+                "the gateway was called in a thread that has no current task: create the client "
+                f"inside the handler with sdk.{remedy}"
+            )
+        if task.attempt_state.interruption is not None:
+            raise task.attempt_state.interruption
+        return task.attempt_state.gateway_key or self._request_access(task)[1]
+
+    def _request_access(self, task: Task[Any]) -> tuple[str, str]:
         path, body = f"/api/tasks/{task.id}/gateway", {"lease_token": task.lease_token}
         try:
-            options: GatewayOptions = self._call("POST", path, body, read=_options)
+            url, key = self._call("POST", path, body, read=_access)
         except NotFound as error:
             error.detail += "; the model gateway needs devart 0.4.0 or later"
             raise
-        if url := os.environ.get("DEVART_GATEWAY_URL"):
-            options["base_url"] = url.rstrip("/").removesuffix("/v1") + "/v1"
-        if variable := proxy_in_the_way(options["base_url"]):
-            _warn_once(variable, options["base_url"])
-        return options
+        task.attempt_state.gateway_key = key
+        return _root(url), key
+
+    def _address(self) -> str:
+        url = os.environ.get("DEVART_GATEWAY_URL") or self._reported_address
+        return _root(url)
+
+    @functools.cached_property
+    def _reported_address(self) -> str:
+        url: str | None = self._call("GET", "/api/gateway", None, read=lambda it: it["url"])
+        if url is None:
+            detail = "no model gateway is configured: set GATEWAY_URL for the API"
+            raise Unavailable(detail, code="no_gateway")
+        return url
 
 
-def _options(response: Mapping[str, Any]) -> GatewayOptions:
-    return {"base_url": response["base_url"], "api_key": response["api_key"]}
+def _access(response: Mapping[str, Any]) -> tuple[str, str]:
+    return response["base_url"], response["api_key"]
+
+
+def _root(reported: str) -> str:
+    url = (os.environ.get("DEVART_GATEWAY_URL") or reported).rstrip("/").removesuffix("/v1")
+    if variable := proxy_in_the_way(url):
+        _warn_once(variable, url)
+    return url
 
 
 @functools.cache

@@ -18,6 +18,7 @@ from devart._core.errors import Conflict
 from devart._core.models import Task, parse_time
 from devart._core.usd import exact_usd
 from devart._steps.durable import _between_steps, _given_or_in_hand, _leave, _next_key
+from devart._steps.parallel import when_idle
 from devart._transport.calls import Calls
 
 _KINDS = frozenset({"sandbox", "publish", "command"})
@@ -120,7 +121,7 @@ class Approvals(Calls):
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: a step is running. Request approval between steps.
+            StepRefused: called inside a step or a tool. Request approval between steps.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
@@ -142,18 +143,18 @@ class Approvals(Calls):
             "expires_in_seconds": _whole_seconds(expires_in),
             "on_expiry": arguments.text("on_expiry", on_expiry),
         }
-        # By the time that a lost answer is asked for again, the task has left: the key finds the
-        # first answer.
-        headers = {"Idempotency-Key": str(uuid.uuid4())}
-        with _between_steps():
-            approval = cast(
-                Approval,
-                self._call(
-                    "POST", "/api/approvals", body, headers=headers, read=Approval.from_json
-                ),
-            )
+        approval = when_idle(task, lambda: self._ask(body))
         if approval.status == "PENDING":
             _leave(task, f"for approval of {summary or key}")
+        return approval
+
+    def _ask(self, body: Mapping[str, Any]) -> Approval:
+        # A retry arrives after the lease has ended, so it needs a key to find the first response.
+        headers = {"Idempotency-Key": str(uuid.uuid4())}
+        with _between_steps():
+            approval: Approval = self._call(
+                "POST", "/api/approvals", body, headers=headers, read=Approval.from_json
+            )
         return approval
 
     def use_approval(self, approval: Approval, action: str | bytes) -> Approval:

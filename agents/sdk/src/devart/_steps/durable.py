@@ -19,6 +19,7 @@ from devart._core.models import Child, Event, Settlement, StepPermit, Task, Unit
 from devart._core.task_in_hand import task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
+from devart._steps.parallel import when_idle
 from devart._steps.steps import Step
 from devart._transport.answers import read_answer
 from devart._transport.calls import Calls
@@ -103,7 +104,7 @@ class Durable(Calls):
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: a step is running. Wait between steps.
+            StepRefused: called inside a step or a tool. Wait between steps.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
@@ -223,7 +224,8 @@ class Durable(Calls):
 
     def _outcome(self, task: Task[Any], wait: Mapping[str, Any]) -> Mapping[str, Any]:
         """Return what became of a wait; or leave the task."""
-        outcome = self._wait(task, {"lease_token": task.lease_token, **wait})
+        body = {"lease_token": task.lease_token, **wait}
+        outcome = when_idle(task, lambda: self._wait(task, body))
         if outcome is None:
             _leave(task, f"for {wait['step']}")
         return outcome
@@ -285,7 +287,7 @@ def _between_steps() -> Iterator[None]:
 
 def _leave(task: Task[Any], why: str) -> NoReturn:
     """End the handler of a task that has left this agent."""
-    task.reported = True
+    task.attempt_state.waits = task.reported = True
     raise TaskWaits(f"task {task.id} waits {why}")
 
 

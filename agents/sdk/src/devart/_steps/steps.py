@@ -13,6 +13,7 @@ from typing import Any, TypeVar, cast
 
 from devart._core import exact_json
 from devart._core.agent_api import StepApi
+from devart._core.attempt import Work
 from devart._core.errors import (
     Conflict,
     DevartError,
@@ -30,6 +31,7 @@ from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
 from devart._money.spend import Settle, Spend
 from devart._money.usage import Usage
+from devart._steps.parallel import when_idle, when_idle_async
 from devart._worker.handler import describe_error
 
 _log = get_logger("devart.steps")
@@ -63,7 +65,8 @@ class Step:
       in the next attempt; with `effect="once"` that needs approval.
     - In a coroutine, use `async with` and `save_async`, or `await sdk.step("k")(f)` where `f` is
       async or returns an awaitable.
-    - Waits and approvals belong between steps. Inside one they raise `StepRefused`.
+    - Waits and approvals belong between steps. Inside one they raise `StepRefused`. Beside one,
+      in another thread or asyncio task, they let it finish first.
 
     Attributes:
         key: the step's name, with `#2` appended for the second of that name.
@@ -93,9 +96,19 @@ class Step:
         self._in_thread = in_thread
         self._read = read
         self._is_awaited = False
+        self._work = Work(task.attempt_state)
 
     def __enter__(self) -> Step:
-        permit = self._begin()
+        self._work.enter()
+        return when_idle(self._task, self._start)
+
+    def _start(self) -> Step:
+        self._work.start()
+        try:
+            permit = self._begin()
+        except BaseException:
+            self._work.withdraw()
+            raise
         self.tries = permit.tries
         if permit.status == "DONE":
             self.saved_usd = permit.cost_usd
@@ -114,14 +127,19 @@ class Step:
     ) -> None:
         if self.done:
             return
-        if error is None:
-            self.save()
-        elif not (self._task.reported or _ended_lease(error)):
-            self._fail(error)
+        try:
+            if error is None:
+                self.save()
+            elif not (self._task.reported or _ended_lease(error)):
+                self._fail(error)
+        finally:
+            self._work.finish()
 
     async def __aenter__(self) -> Step:
         # Cancelled, the thread goes on, and what it begins would run for ever.
-        return await self._in_thread(self.__enter__, Step._leave_unentered)
+        start = partial(self._in_thread, self._start, Step._leave_unentered)
+        self._work.enter()
+        return await when_idle_async(self._task, start)
 
     async def __aexit__(
         self,
@@ -208,11 +226,13 @@ class Step:
                 if inspect.isawaitable(result):
                     self._is_awaited = True
                     block.pop_all()
+                    self._work.leave()
                     return cast(_T, self._finish(result))
                 self.save(result)
         return cast(_T, _ready(self.result) if self._is_awaited else self.result)
 
     async def _finish(self, awaitable: Awaitable[object]) -> Any:
+        self._work.enter()
         async with contextlib.AsyncExitStack() as block:
             block.push_async_exit(self)
             await self.save_async(await awaitable)
@@ -227,6 +247,7 @@ class Step:
     def _leave_unentered(self) -> None:
         if not self.done:
             self._fail(asyncio.CancelledError("cancelled before the step started"))
+            self._work.finish()
 
     def _begin(self) -> StepPermit:
         names = self._task.step_names
@@ -294,6 +315,7 @@ class Step:
 
     def _note_done(self) -> None:
         self.done = True
+        self._work.finish()
         self._task.step_names.note_done(self.key)
 
     def _fail(self, error: BaseException) -> None:

@@ -56,6 +56,10 @@ class Calls:
         """Return the id of the agent that calls."""
         raise NotImplementedError
 
+    def _is_consuming(self) -> bool:
+        """Return whether this agent is running handlers."""
+        raise NotImplementedError
+
     def _paid_for(self, task: Task | NoTask | None) -> Task | None:
         """Return the task that something is for, None when it is for none."""
         raise NotImplementedError

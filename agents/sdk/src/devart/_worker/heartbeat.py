@@ -20,6 +20,7 @@ from devart._core.logs import get_logger
 from devart._core.models import HeartbeatAnswer, Task
 from devart._core.stops import Stop
 from devart._core.version import VERSION
+from devart._worker.suspension import is_suspended
 
 _log = get_logger("devart.heartbeat")
 
@@ -215,9 +216,13 @@ class Heartbeat:
                 self._client.extend_lease(task, seconds, retry_seconds=0)
             except (Conflict, Forbidden, NotFound) as error:
                 if task in self.held() and not task.reported:
-                    _log.warning(
-                        "lost the lease of task %s (attempt %d): %s", task.id, task.attempt, error
-                    )
+                    if not is_suspended(self._client, task):
+                        _log.warning(
+                            "lost the lease of task %s (attempt %d): %s",
+                            task.id,
+                            task.attempt,
+                            error,
+                        )
                     task.lease_lost.set()
             except DevartError as error:
                 _log.warning("could not extend the lease of task %s: %s", task.id, error)

@@ -43,6 +43,7 @@ from devart._worker.heartbeat import Heartbeat
 from devart._worker.outcome import Outcome
 from devart._worker.signals import end_with_main_thread, forward_signals
 from devart._worker.source import TaskSource
+from devart._worker.suspension import is_suspended
 from devart._worker.tracing import span
 
 _log = get_logger("devart.worker")
@@ -53,6 +54,10 @@ _LEAVING_SECONDS = 10.0
 _TICK_SECONDS = 0.5
 _MAX_DELIVERY_PAUSE_SECONDS = 15.0
 _MAX_CLAIM = 100
+_STALE_KEY = (
+    "the model client has the gateway key of an earlier task or attempt. Create it outside the "
+    "handler with sdk.gateway(), or in each attempt with sdk.gateway(task)"
+)
 
 
 class Worker:
@@ -361,10 +366,14 @@ class Worker:
             _log.info("task %s is over budget and is now %s", task.id, refusal.task_status)
             task.reported = True
             return Outcome()
+        if is_suspended(self._client, task):
+            return Outcome()
         if refusal is not None and refusal.code in ("stopped", "paused"):
             self._put_off(task, f"its model calls are {refusal.code}")
             return None
         if refusal is not None and refusal.ended_lease:
+            if task.attempt_state.gateway_key is None:
+                return _as_told(task, TaskFailed(_STALE_KEY))
             task.lease_lost.set()
         if task.lease_lost.is_set():
             _log.info("the handler of task %s ended after its lease was lost", task.id)
@@ -375,12 +384,16 @@ class Worker:
 
     def _run_handler(self, task: Task) -> object:
         try:
-            return self._runner.run(task)
+            result = self._runner.run(task)
         except BaseException:
             if self._leaving.is_set():
                 # No fault of the task's: keep it in hand for `_give_all_back`, which sets this.
                 task.lease_lost.wait()
-            raise
+            if task.attempt_state.interruption is None:
+                raise
+        if task.attempt_state.interruption is not None:
+            raise task.attempt_state.interruption
+        return result
 
     def _without_money(self, task: Task, refusal: BudgetRefused) -> Outcome | None:
         if _passes(refusal, task):
@@ -451,6 +464,9 @@ class Worker:
                 return
         if self._leaving.is_set():
             _log.info("task %s was interrupted by the shutdown", task.id)
+            return
+        if is_suspended(self._client, task):
+            _log.info("task %s is waiting, so its outcome is not reported", task.id)
             return
         _log.warning(
             "dropped the outcome of task %s, attempt %d: its lease was lost",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import threading
 import uuid
 from base64 import b64decode
 from collections.abc import Callable, Mapping
@@ -22,6 +23,7 @@ from devart.agent import AgentSDK
 from devart.async_agent import AsyncAgentSDK
 from devart.testing._in_lines import in_lines
 from devart.testing._rehearsed_sandboxes import Commands, RehearsedSandboxes
+from devart.testing._rehearsed_tools import RehearsedTools
 from devart.testing._sample_task import make_task
 
 _URL, _KEY = "http://rehearsal.invalid", "dva_rehearsal"
@@ -54,7 +56,7 @@ class Rehearsal:
     Args:
         events: event payloads by name. A wait for any other event times out.
         children: returns the result of a child task that the handler created.
-        crash_after: names of steps after which the agent crashes, once each.
+        crash_after: names of steps or tools after which the agent crashes, once each.
         people: decides an approval request: `approve`, `reject`, `revise` or `expire`.
         patches: diffs by file path, for `pull_request_files`.
         commands: returns the output or `CommandResult` of a sandbox command. By default each
@@ -67,6 +69,7 @@ class Rehearsal:
         sdk: the `AgentSDK` to give to the handler.
         async_sdk: the same as an `AsyncAgentSDK`.
         steps: the results of finished steps, by name.
+        tool_calls: the name and the arguments of each tool call that ran.
         attempts: how often the handler was called.
         spent_usd: dollars settled.
         reviews: the posted reviews: `event`, `body` and `comments`.
@@ -106,6 +109,10 @@ class Rehearsal:
         self._approvals: dict[str, dict[str, Any]] = {}
         self._tries: dict[str, int] = {}
         self._running: set[str] = set()
+        self._tools = RehearsedTools(people, self._running)
+        self.tool_calls = self._tools.calls
+        self._lock = threading.RLock()
+        self._crashed = False
         self._allowed: set[str] = set()
         self._waits: dict[str, Any] = {}
         self._children: dict[str, dict[str, Any]] = {}
@@ -129,12 +136,18 @@ class Rehearsal:
             while self.attempts < _MOST_ATTEMPTS:
                 self.attempts += 1
                 self._running.clear()
+                self._crashed = False
                 task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
                 try:
                     with in_hand(task):
-                        return runner.run(task)
+                        result = runner.run(task)
                 except (TaskWaits, Crash):
                     continue
+                except BaseException:  # A framework may have wrapped or caught those two.
+                    if not (task.attempt_state.waits or self._crashed):
+                        raise
+                if not (task.attempt_state.waits or self._crashed):
+                    return result
         finally:
             runner.close()
         raise RuntimeError(f"the handler did not finish in {_MOST_ATTEMPTS} attempts")
@@ -142,7 +155,8 @@ class Rehearsal:
     def _answer(self, path: str, body: Mapping[str, Any]) -> Any:
         for pattern, answer in _ANSWERS:
             if (match := pattern.fullmatch(path)) is not None:
-                return answer(self, body, *map(unquote, match.groups()))
+                with self._lock:
+                    return answer(self, body, *map(unquote, match.groups()))
         return self._sandboxes.answer(path, body)
 
     def _begin_step(self, body: Mapping[str, Any], key: str) -> Any:
@@ -161,10 +175,22 @@ class Rehearsal:
         settlement = self._settle(body, body["hold_id"]) if "hold_id" in body else None
         self.steps[key] = body["result"]
         self._running.discard(key)
-        if key in self._crashes:
-            self._crashes.remove(key)
-            raise Crash(f"after step {key}")
+        self._crash_after(key)
         return {"status": "DONE", "settlement": settlement}
+
+    def _begin_tool(self, body: Mapping[str, Any]) -> Any:
+        if self._crashed:
+            raise Crash("the agent has crashed")
+        return self._tools.begin(body)
+
+    def _finish_tool(self, body: Mapping[str, Any], call_id: str) -> None:
+        self._crash_after(self._tools.finish(body, call_id))
+
+    def _crash_after(self, name: str) -> None:
+        if name in self._crashes:
+            self._crashes.remove(name)
+            self._crashed = True
+            raise Crash(f"after step {name}")
 
     def _fail_step(self, _: Mapping[str, Any], key: str) -> Any:
         self._running.discard(key)
@@ -285,6 +311,8 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
         (r"/api/tasks/[^/]+/steps/([^/]+)/begin", Rehearsal._begin_step),
         (r"/api/tasks/[^/]+/steps/([^/]+)/complete", Rehearsal._complete_step),
         (r"/api/tasks/[^/]+/steps/([^/]+)/fail", Rehearsal._fail_step),
+        (r"/api/tasks/[^/]+/tool-calls", Rehearsal._begin_tool),
+        (r"/api/tasks/[^/]+/tool-calls/([^/]+)/finish", Rehearsal._finish_tool),
         (r"/api/tasks/[^/]+/wait", Rehearsal._wait),
         (r"/api/tasks/[^/]+/logs", lambda *_: {"truncated": False}),
         (r"/api/events", Rehearsal._emit),

@@ -1,0 +1,76 @@
+"""A support agent with tools, written as a plain loop."""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+from collections.abc import Callable
+from typing import Any
+
+from openai import OpenAI
+
+from devart import AgentSDK, Task, TaskFailed, ToolRejected
+
+MODEL = os.environ.get("DEVART_MODEL") or "mock"
+MAX_TURNS = 10
+
+log = logging.getLogger("support")
+sdk = AgentSDK.from_env()
+client = OpenAI(**sdk.gateway())
+
+
+@sdk.tool(approval=True)
+def send_email(to: str, text: str) -> str:
+    """Send an email to a customer."""
+    log.info("sent an email to %s", to)
+    return f"Sent {len(text)} characters."
+
+
+@sdk.tool
+def close_ticket(ticket: int) -> str:
+    """Close a support ticket."""
+    log.info("closed ticket %d", ticket)
+    return f"Ticket {ticket} is closed."
+
+
+def describe(tool: Callable[..., str], **types: str) -> Any:
+    """Return a tool's definition for the model."""
+    properties = {name: {"type": kind} for name, kind in types.items()}
+    parameters = {"type": "object", "properties": properties, "required": list(types)}
+    function = {"name": tool.__name__, "description": tool.__doc__, "parameters": parameters}
+    return {"type": "function", "function": function}
+
+
+TOOLS: dict[str, Callable[..., str]] = {"send_email": send_email, "close_ticket": close_ticket}
+DEFINITIONS = [
+    describe(send_email, to="string", text="string"),
+    describe(close_ticket, ticket="integer"),
+]
+
+
+def run_tool(call: Any) -> dict[str, str]:
+    """Run one of the model's calls, and return the message with its result."""
+    try:
+        content = TOOLS[call.function.name](**json.loads(call.function.arguments))
+    except ToolRejected as rejection:
+        content = str(rejection)
+    return {"role": "tool", "tool_call_id": call.id, "content": content}
+
+
+def handle(task: Task) -> str | None:
+    """Call the model and its tools until it replies with text."""
+    messages: list[Any] = [{"role": "user", "content": f"{task.title}\n{task.description or ''}"}]
+    for _ in range(MAX_TURNS):
+        reply = client.chat.completions.create(model=MODEL, messages=messages, tools=DEFINITIONS)
+        message = reply.choices[0].message
+        if not message.tool_calls:
+            return message.content
+        messages += [message, *map(run_tool, message.tool_calls)]
+    raise TaskFailed(f"the model did not finish in {MAX_TURNS} turns", retryable=False)
+
+
+if __name__ == "__main__":
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(name)s: %(message)s")
+    with sdk:
+        sdk.start_consuming(handle)

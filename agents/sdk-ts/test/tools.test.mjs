@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { describe, it } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import OpenAI from "openai";
+import { admin, assertTask, call, register, setting } from "./support.mjs";
+
+async function decide(taskId, decision) {
+  const { items } = await admin("GET", "/approvals?status=PENDING&limit=200");
+  const approval = items.find((item) => item.subject_id === taskId);
+  const supervisor = { Authorization: `Bearer ${setting("DEVART_TOKEN")}` };
+  const body = { decision, comment: "Ada decided." };
+  await call(supervisor, "POST", `/approvals/${approval.id}/decision`, body);
+  return approval;
+}
+
+describe("tools", { concurrency: true, timeout: 120_000 }, () => {
+  it("replays results and errors, and runs an approved call once", async () => {
+    const { agent, create, run, warnings } = await register();
+    const [seen, sent] = [[], []];
+    const draw = agent.tool("draw", () => ({ z: Math.random(), a: randomUUID() }));
+    const broken = agent.tool("broken", () => Promise.reject(new RangeError(randomUUID())));
+    const huge = agent.tool("huge", () => "x".repeat(2 ** 20));
+    const send = agent.tool("send", ({ to }) => sent.push(to), { approval: ({ to }) => !!to });
+    const handler = async () => {
+      const context = { id: randomUUID() };
+      seen.push([await draw({}, context), await draw(), await broken().catch(String), await huge()]);
+      await send({ to: "é", cc: { b: 1, a: 2 } }).catch(String);
+      await send({ to: "" }).catch(String);
+    };
+    const id = await create();
+    await run(handler);
+    assert.deepEqual(sent, []);
+    assert.equal((await decide(id, "approve")).action, 'send {"cc":{"a":2,"b":1},"to":"é"}');
+    await run(handler);
+    await assertTask(id, { status: "DONE", retry_count: 0 });
+    assert.equal(JSON.stringify(seen[0]), JSON.stringify(seen[1]));
+    assert.notDeepEqual(seen[0][0], seen[0][1]);
+    assert.match(seen[0][3], /huge ran, but .* 1 MiB/);
+    assert.deepEqual([sent, warnings], [["é", ""], []]);
+  });
+
+  for (const kind of ["tool", "request"]) {
+    it(`lets a parallel step finish before a ${kind} waits`, async () => {
+      const { agent, create, run } = await register();
+      const send = agent.tool("send", assert.fail, { approval: true });
+      let runs = 0;
+      const handler = async (task) => {
+        await new Promise((started) => {
+          task.step("slow", () => setTimeout(300, started(runs++))).then(started, started);
+        });
+        return kind === "tool" ? send().catch(String) : (await task.requestApproval("send")).note;
+      };
+      const id = await create();
+      await run(handler);
+      await decide(id, "reject");
+      await run(handler);
+      assert.match((await assertTask(id, { status: "DONE" })).result, /Ada decided/);
+      assert.equal(runs, 1);
+    });
+  }
+
+  it("refuses an approval inside a step", async () => {
+    const { agent, create, run } = await register();
+    const id = await create();
+    await run((task) => task.step("outer", agent.tool("send", assert.fail, { approval: true })));
+    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /outside of steps/);
+  });
+
+  it("runs outside a task, and refuses what it cannot record", async () => {
+    const { agent } = await register();
+    assert.equal(await agent.tool("abs", Math.abs)(-1), 1);
+    await assert.rejects(agent.tool("abs", Math.abs, { approval: true })(1), /needs approval/);
+    await assert.rejects(agent.tool("max", Math.max)(1, 2), /one object/);
+    assert.throws(() => agent.tool("a/b", Math.abs), /no slash/);
+  });
+
+  it("bills each task of a client that is built once", async () => {
+    const { agent, create, run } = await register();
+    const openai = new OpenAI(await agent.gateway());
+    const ask = () => openai.responses.create({ model: "mock", input: "Hello" });
+    await assert.rejects(ask(), /no current task/);
+    const ids = [await create(), await create()];
+    await run(ask, { maxTasks: 2, concurrency: 2 });
+    for (const id of ids) {
+      assert.equal((await admin("GET", `/model-calls?task_id=${id}`)).items.length, 1);
+    }
+  });
+
+  for (const [kind, hide] of [["result", String], ["error", () => assert.fail("gave up")]]) {
+    it(`ends quietly when a budget refusal becomes another ${kind}`, async () => {
+      const { agent, create, run, warnings } = await register();
+      const model = randomUUID();
+      const prices = { input_price: 1, output_price: 4, budget_usd: 0.001 };
+      await admin("POST", "/models", { name: model, provider: "mock", ...prices });
+      const openai = new OpenAI(await agent.gateway());
+      const id = await create();
+      await run(() => openai.responses.create({ model, input: "Hello" }).catch(hide));
+      await assertTask(id, { status: "AWAITING_APPROVAL" });
+      assert.deepEqual(warnings, []);
+      await admin("POST", `/tasks/${id}/cancel`, {});
+    });
+  }
+});

@@ -1,0 +1,82 @@
+"""Credentials for model and MCP clients that look up the current task at each request."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping
+from typing import Any
+
+import httpx
+
+from devart._core.task_in_hand import task_in_hand
+
+
+class CurrentKey(str):
+    """An `api_key` that the `openai` package calls for each request. Others read it as text."""
+
+    find: Callable[[], str]
+
+    def __call__(self) -> str:
+        """Return the current task's key."""
+        return _AwaitableKey(self.find())
+
+    def __deepcopy__(self, _: object) -> CurrentKey:
+        return self
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        return str, (str(self),)
+
+
+class _AwaitableKey(str):
+    """`OpenAI` uses a key function's result as it is, and `AsyncOpenAI` awaits it."""
+
+    def __await__(self) -> Generator[None, None, str]:
+        yield from ()
+        return str(self)
+
+
+class CurrentHeaders(Mapping[str, str]):
+    """`default_headers` with the current task's key, for clients that take no key function."""
+
+    def __init__(self, find: Callable[[], str]) -> None:
+        self._find = find
+
+    def __getitem__(self, name: str) -> str:
+        if name not in list(self):
+            raise KeyError(name)
+        return self._find()
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(["X-Api-Key"] * len(self))
+
+    def __len__(self) -> int:
+        return 0 if task_in_hand() is None else 1
+
+    def __bool__(self) -> bool:
+        # Clients would drop it at construction, when there is no task yet.
+        return True
+
+
+def bearer_auth(
+    find: Callable[[bytes], str], in_thread: Callable[[Callable[[], str]], Awaitable[str]]
+) -> Any:
+    """Return an `Auth` that finds each request's key from its body.
+
+    Version 1 of the `mcp` package needs that of httpx, and version 2 that of httpx2.
+    """
+    bases: list[type] = [httpx.Auth]
+    with contextlib.suppress(ImportError):
+        bases.append(importlib.import_module("httpx2").Auth)
+
+    class GatewayAuth(*dict.fromkeys(bases)):  # type: ignore[misc]
+        def sync_auth_flow(self, request: httpx.Request) -> Any:
+            request.headers["Authorization"] = f"Bearer {find(request.read())}"
+            yield request
+
+        async def async_auth_flow(self, request: httpx.Request) -> Any:
+            body = await request.aread()
+            request.headers["Authorization"] = f"Bearer {await in_thread(lambda: find(body))}"
+            yield request
+
+    return GatewayAuth()

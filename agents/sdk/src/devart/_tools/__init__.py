@@ -1,0 +1,1 @@
+"""Function tools whose calls are recorded, replayed and approved."""

@@ -1,0 +1,56 @@
+"""Recording a tool's exception and raising it again.
+
+Frameworks show the model an exception's text, its repr or its class name, and catch it by class.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+from typing import Any
+
+from devart._core.errors import ToolError
+from devart._core.text import storable, text_of
+
+_MAX_CHARACTERS = 10_000
+
+
+def record(error: Exception) -> tuple[str, str]:
+    """Return an exception's text, and a description of it as JSON."""
+    text = storable(text_of(error))[:_MAX_CHARACTERS]
+    description: dict[str, Any] = {
+        "classes": [[cls.__module__, cls.__name__] for cls in type(error).__mro__[:-2]],
+        "repr": repr(error)[:_MAX_CHARACTERS],
+        "args": [text],
+    }
+    with contextlib.suppress(TypeError, ValueError):
+        args = error.__reduce__()[1]
+        if len(json.dumps(args, allow_nan=False)) <= _MAX_CHARACTERS:
+            description["args"] = args
+    return text, json.dumps(description)
+
+
+def rebuild(text: str, described: str | None) -> Exception:
+    """Return an exception like the recorded one. This never imports a module."""
+    description = json.loads(described or "null")
+    if not (isinstance(description, dict) and "classes" in description):
+        return ToolError(text)
+    name, shown = description["classes"][0][1], description["repr"]
+    for module, class_name in description["classes"]:
+        cls = getattr(sys.modules.get(module), class_name, None)
+        if not (isinstance(cls, type) and issubclass(cls, Exception)):
+            continue
+        with contextlib.suppress(Exception):
+            error: Exception = cls(*description["args"])
+            if (cls.__name__, str(error), repr(error)) == (name, text, shown):
+                return error
+        with contextlib.suppress(Exception):  # Some classes cannot be subclassed.
+            members = {
+                "__init__": Exception.__init__,
+                "__str__": lambda _: text,
+                "__repr__": lambda _: shown,
+            }
+            error = type(name, (cls,), members)(text)
+            return error
+    return ToolError(text)

@@ -1,0 +1,172 @@
+"""The `tool` decorator."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import re
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar, overload
+
+from devart._core import arguments
+from devart._core.models import Task
+from devart._core.task_in_hand import task_in_hand
+from devart._steps.durable import _EFFECTS
+from devart._tools.call import ToolCall
+from devart._tools.values import Values
+from devart._transport.calls import Calls
+
+_F = TypeVar("_F", bound=Callable[..., Any])
+
+
+class Tools:
+    """Function tools. A part of `Client` and `AsyncAgentSDK`."""
+
+    def _blocking_client(self) -> Calls:
+        raise NotImplementedError
+
+    @overload
+    def tool(
+        self,
+        function: _F,
+        *,
+        effect: str = ...,
+        approval: bool | Callable[..., bool] = ...,
+        name: str | None = ...,
+        task: Task[Any] | None = ...,
+    ) -> _F: ...
+
+    @overload
+    def tool(
+        self,
+        *,
+        effect: str = ...,
+        approval: bool | Callable[..., bool] = ...,
+        name: str | None = ...,
+        task: Task[Any] | None = ...,
+    ) -> Callable[[_F], _F]: ...
+
+    def tool(
+        self,
+        function: Callable[..., Any] | None = None,
+        *,
+        effect: str = "idempotent",
+        approval: bool | Callable[..., bool] = False,
+        name: str | None = None,
+        task: Task[Any] | None = None,
+    ) -> Any:
+        """Wrap a tool so that its calls are recorded, and replayed in later attempts.
+
+        Put it below your framework's decorator::
+
+            @function_tool
+            @sdk.tool(approval=True)
+            def send_email(to: str, text: str) -> str: ...
+
+        A rejected call raises `ToolRejected`. Outside a task the function just runs, unless the
+        call needs approval.
+
+        Args:
+            function: a plain or async function. Its signature and docstring are kept.
+            effect: `pure`, `idempotent` or `once`, as for `step`.
+            approval: whether a call needs approval, or a plain function that takes some of the
+                tool's arguments by name and decides. Either implies `effect="once"`.
+            name: up to 128 characters without slashes or spaces; None for the function's name.
+            task: None for the task that is current at each call.
+
+        Raises:
+            TypeError, ValueError: an argument is invalid.
+        """
+        if effect not in _EFFECTS:
+            raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
+        if not (isinstance(approval, bool) or callable(approval)) or _is_async(approval):
+            raise TypeError("approval must be True, False or a plain function")
+        if function is None:
+            return functools.partial(
+                self.tool, effect=effect, approval=approval, name=name, task=task
+            )
+        effect = "once" if approval else effect
+        return _Tool(self._blocking_client(), function, name, effect, approval, task).wrapper()
+
+
+class _Tool:
+    def __init__(
+        self,
+        client: Calls,
+        function: Callable[..., Any],
+        name: str | None,
+        effect: str,
+        approval: bool | Callable[..., bool],
+        task: Task[Any] | None,
+    ) -> None:
+        if not callable(function):
+            raise TypeError(
+                f"tool() takes a function, not a {type(function).__name__}: put @sdk.tool below "
+                "the framework's decorator, and pass a name as name="
+            )
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError("a tool must return its result: generators cannot be replayed")
+        self._name = getattr(function, "__name__", "<lambda>") if name is None else name
+        if self._name == "<lambda>":
+            raise ValueError("this function has no name: pass name=")
+        if not re.fullmatch(r"[^\s/]{1,128}", arguments.text("name", self._name)):
+            raise ValueError("name must have 1 to 128 characters and no slash or space")
+        self._client = client
+        self._function = function
+        self._effect = effect
+        self._approval = approval
+        self._task = task
+        self._values = Values(client, function)
+
+    def wrapper(self) -> Callable[..., Any]:
+        def plain(*args: Any, **kwargs: Any) -> Any:
+            work = functools.partial(self._function, *args, **kwargs)
+            call = self._prepare(args, kwargs)
+            return work() if call is None else call.run(work)
+
+        async def awaited(*args: Any, **kwargs: Any) -> Any:
+            work = functools.partial(self._function, *args, **kwargs)
+            call = self._prepare(args, kwargs)
+            return await (work() if call is None else call.run_async(work))
+
+        return functools.wraps(self._function)(awaited if _is_async(self._function) else plain)
+
+    def _prepare(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> ToolCall | None:
+        """Return the call to record, or None outside a task."""
+        asks = self._needs_approval(args, kwargs)
+        task = self._task or task_in_hand()
+        if task is not None:
+            text = self._values.arguments(args, kwargs)
+            request = {
+                "tool": self._name,
+                "arguments": text,
+                "effect": self._effect,
+                "approval": asks,
+            }
+            return ToolCall(self._client, task, self._values, request)
+        if self._client._is_consuming():
+            raise RuntimeError(
+                f"tool {self._name} was called in a thread that has no current task: wrap it "
+                "inside the handler with sdk.tool(function, task=task)"
+            )
+        if asks:
+            raise RuntimeError(
+                f"tool {self._name} needs approval, so it runs only in a task: pass task=, or "
+                "test it with devart.testing.Rehearsal"
+            )
+        return None
+
+    def _needs_approval(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> bool:
+        if not callable(self._approval):
+            return self._approval
+        named = self._values.by_name(args, kwargs)
+        wanted = inspect.signature(self._approval).parameters
+        if any(parameter.kind is parameter.VAR_KEYWORD for parameter in wanted.values()):
+            return bool(self._approval(**named))
+        return bool(self._approval(**{name: named[name] for name in wanted if name in named}))
+
+
+def _is_async(function: object) -> bool:
+    return inspect.iscoroutinefunction(function) or (
+        callable(function) and inspect.iscoroutinefunction(type(function).__call__)
+    )

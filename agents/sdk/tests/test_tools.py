@@ -1,0 +1,277 @@
+"""`sdk.tool`, and clients that follow the current task."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+import pytest
+from admin import Admin, Agent
+from anthropic import Anthropic
+from openai import OpenAI
+from pydantic import BaseModel
+
+from devart import Client, StepRefused, Task, TaskStopped, ToolRejected
+from devart.testing import Rehearsal
+
+Twice = Callable[[Callable[[], Any]], list[Any]]
+HELLO: Any = [{"role": "user", "content": "Hello"}]
+
+
+class Order(BaseModel):
+    price: Decimal
+    placed: datetime
+
+
+class CodedError(LookupError):
+    def __init__(self, *, code: int) -> None:
+        super().__init__(f"code {code}")
+
+
+@pytest.fixture
+def twice(admin: Admin, agent: Agent, client: Client, short_pauses: None) -> Twice:
+    """Run a function in two attempts of a task, and return what it returned or raised."""
+
+    def run(work: Callable[[], Any]) -> list[Any]:
+        seen = []
+
+        def handle(task: Task) -> None:
+            try:
+                seen.append(work())
+            except Exception as error:
+                seen.append(error)
+            if task.attempt == 1:
+                raise TaskStopped
+
+        admin.create_task(agent)
+        client.run(handle, 2)
+        return seen
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        ("dict[str, Any]", {"z": 1.0, "a": [0.1, 2**70, "é"]}),
+        ("list[Order]", [Order(price=Decimal("1.50"), placed=datetime(2026, 1, 2))]),
+        ("tuple[Decimal, datetime]", (Decimal("0.10"), datetime(2026, 1, 2))),
+        ("Order", "not what the annotation says"),
+        ("Undefined", 1.5),
+        ("None", None),
+        pytest.param("str", '"' * 500_000, id="nearly 1 MiB"),
+    ],
+)
+def test_every_attempt_gets_the_same_result(
+    client: Client, twice: Twice, annotation: str, value: object
+) -> None:
+    values = [value]
+
+    def look_up() -> object:
+        return values.pop()
+
+    look_up.__annotations__["return"] = annotation
+    assert [repr(it) == repr(value) for it in twice(client.tool(look_up))] == [True, True]
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        KeyError("a"),
+        FileNotFoundError(2, "missing", "a.txt"),
+        CodedError(code=7),
+        TimeoutError(),
+        ValueError("\0" * 20_000),
+    ],
+    ids=lambda error: type(error).__name__,
+)
+def test_an_exception_is_raised_again(client: Client, twice: Twice, error: Exception) -> None:
+    errors = [error]
+
+    def look_up() -> None:
+        raise errors.pop()
+
+    first, second = twice(client.tool(look_up))
+    assert isinstance(second, type(error))
+    assert (str(first), repr(first)) == (str(second), repr(second))
+
+
+def test_an_exception_is_not_replayed_after_a_reported_failure(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    divisors = [1, 0]
+    divide = client.tool(lambda: 1 // divisors.pop(), name="divide")
+    task_id = admin.create_task(agent)
+    client.run(lambda _: divide(), 2)
+    assert (admin.task(task_id)["result"], admin.task(task_id)["retry_count"]) == (1, 1)
+
+
+@pytest.mark.parametrize("value", [object(), "x" * 2**20], ids=["not JSON", "too large"])
+def test_a_result_that_cannot_be_saved_becomes_a_notice(
+    client: Client, twice: Twice, value: object
+) -> None:
+    values = [value]
+    first, second = twice(client.tool(lambda: values.pop(0), name="send", effect="once"))
+    assert first == second
+    assert "send ran, but its result could not be saved" in first
+
+
+def test_arguments_over_the_limit_are_refused(client: Client, twice: Twice) -> None:
+    assert "at most 1 MiB" in str(twice(lambda: client.tool(len)("x" * 2**20))[0])
+
+
+def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
+    numbers = iter(range(9))
+    draw = client.tool(lambda deck, size=1: next(numbers), name="draw")
+    attempts: list[Callable[[], list[int]]] = [
+        lambda: [draw("a"), draw("a"), draw("b")],
+        lambda: [draw("b"), draw(size=1, deck="a"), draw("a", 1), draw("a")],
+    ]
+    assert twice(lambda: attempts.pop(0)()) == [[0, 1, 2], [2, 0, 1, 3]]
+
+
+def test_a_thread_without_a_task_is_refused(client: Client, twice: Twice) -> None:
+    with ThreadPoolExecutor() as threads, OpenAI(**client.gateway()) as model:
+        tool, _ = twice(lambda: threads.submit(client.tool(len), "a").result())
+        call, _ = twice(lambda: threads.submit(model.models.list).result())
+    assert "task=task" in str(tool)
+    assert "task=task" in str(call)
+
+
+def test_outside_a_task_only_a_call_that_needs_approval_is_refused(client: Client) -> None:
+    def refund(order: str, amount: int = 500) -> int:
+        """Refund an order."""
+        return amount
+
+    tool = client.tool(approval=lambda amount: amount > 100)(refund)
+    assert (inspect.signature(tool), tool.__doc__) == (inspect.signature(refund), refund.__doc__)
+    assert tool("a", 5) == 5
+    with pytest.raises(RuntimeError, match="needs approval"):
+        tool("a")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{"name": "a/b"}, {"effect": "twice"}, {"approval": "yes"}, {"approval": asyncio.sleep}],
+)
+def test_an_invalid_option_is_named(client: Client, options: dict[str, Any]) -> None:
+    with pytest.raises((TypeError, ValueError), match=f"{next(iter(options))} must"):
+        client.tool(len, **options)
+
+
+@pytest.mark.parametrize("raises", [False, True])
+@pytest.mark.parametrize("cause", ["budget", "approval"])
+def test_a_waiting_task_ends_quietly_although_its_handler_goes_on(
+    admin: Admin,
+    agent: Agent,
+    client: Client,
+    caplog: pytest.LogCaptureFixture,
+    cause: str,
+    raises: bool,
+) -> None:
+    tight = admin.add_model(budget_usd=Decimal("0.001"))["name"]
+    ran: list[object] = []
+
+    def handle(_: Task) -> str:
+        with contextlib.suppress(BaseException):
+            if cause == "budget":
+                model.chat.completions.create(model=tight, messages=HELLO)
+            client.tool(ran.append, approval=True)("email")
+        with contextlib.suppress(BaseException):
+            client.tool(ran.append)("another")
+        with contextlib.suppress(BaseException):
+            ran.append(model.chat.completions.create(model="mock", messages=HELLO))
+        if raises:
+            raise RuntimeError("the framework gave up")
+        return "done"
+
+    task_id = admin.create_task(agent)
+    with OpenAI(**client.gateway()) as model:
+        client.run(handle, 1)
+    assert (admin.task(task_id)["status"], ran, caplog.messages) == ("AWAITING_APPROVAL", [], [])
+    admin.cancel(task_id)
+
+
+def test_a_paused_task_does_not_complete_without_its_tool(
+    admin: Admin, agent: Agent, client: Client, short_pauses: None
+) -> None:
+    sent: list[int] = []
+
+    def handle(task: Task) -> None:
+        if task.attempt == 1:
+            admin.pause(task.id, "a review")
+        with contextlib.suppress(Exception):
+            client.tool(sent.append, effect="once")(task.attempt)
+
+    task_id = admin.create_task(agent)
+    client.run(handle, 1)
+    assert admin.task(task_id)["status"] != "DONE"
+    admin.resume(task_id)
+    client.run(handle, 1)
+    assert (sent, admin.task(task_id)["retry_count"]) == ([2], 0)
+
+
+def test_clients_that_are_built_once_bill_each_task(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    both = threading.Barrier(2, timeout=60)
+
+    def handle(_: Task) -> None:
+        both.wait()
+        openai.chat.completions.create(model="mock", messages=HELLO)
+        anthropic.messages.create(model="mock", messages=HELLO, max_tokens=100)
+
+    tasks = [admin.create_task(agent) for _ in range(2)]
+    with OpenAI(**client.gateway()) as openai, Anthropic(**client.gateway()) as anthropic:
+        client.run(handle, 2, concurrency=2)
+    assert [len(admin.model_calls(task_id)) for task_id in tasks] == [2, 2]
+
+
+@pytest.mark.parametrize("bound", [False, True])
+def test_a_client_from_an_earlier_task_works_or_fails_at_once(
+    admin: Admin, agent: Agent, client: Client, bound: bool
+) -> None:
+    models: list[OpenAI] = []
+
+    def handle(task: Task) -> None:
+        if not models:
+            models.append(OpenAI(**client.gateway(task if bound else None)))
+        models[0].chat.completions.create(model="mock", messages=HELLO)
+
+    _, second = [admin.create_task(agent, max_retries=0) for _ in range(2)]
+    client.run(handle, 2)
+    models[0].close()
+    assert admin.task(second)["status"] == ("FAILED" if bound else "DONE")
+    assert ("key of an earlier task" in str(admin.task(second)["last_error"])) is bound
+
+
+def test_the_harness_approves_rejects_and_crashes() -> None:
+    harness = Rehearsal(
+        people=lambda it: "reject" if "eve" in it["action"] else "approve", crash_after=("send",)
+    )
+
+    @harness.async_sdk.tool(approval=True)
+    async def send(to: str) -> str:
+        return to
+
+    async def handle(_: Task) -> str:
+        with pytest.raises(ToolRejected):
+            await send("eve")
+        return await send("ada")
+
+    assert harness.run(handle) == "ada"
+    assert (harness.tool_calls, harness.attempts) == ([("send", {"to": "ada"})], 4)
+
+
+def test_an_approval_inside_a_step_is_refused(client: Client, twice: Twice) -> None:
+    tool = client.tool(len, approval=True)
+    refusal, _ = twice(lambda: client.step("outer")(lambda: tool("a")))
+    assert isinstance(refusal, StepRefused)
+    assert "outside of steps" in str(refusal)

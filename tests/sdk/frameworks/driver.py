@@ -1,0 +1,106 @@
+"""Runs agents as processes, gives them tasks, and acts as their approver."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import time
+import uuid
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+import httpx
+from world import Case, World
+
+FRAMEWORK = os.environ["DEVART_TEST_FRAMEWORK"]
+RUNTIME = os.environ["DEVART_TEST_RUNTIME"]
+_HTTP = httpx.Client(base_url=os.environ["DEVART_API_URL"] + "/api", timeout=30)
+
+
+def api(method: str, path: str, body: object = None, user: str = "ADMIN") -> Any:
+    """Call the API as the admin or the approver."""
+    headers = {"Authorization": f"Bearer {os.environ[f'DEVART_TEST_{user}']}"}
+    response = _HTTP.request(method, path, json=body, headers=headers)
+    assert response.is_success, f"{method} {path}: {response.text}"
+    return response.json() if response.content else None
+
+
+def wait_until(condition: Callable[[], object]) -> None:
+    """Poll a condition."""
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.1)
+
+
+def decide(task_id: str, decision: str = "approve") -> list[Any]:
+    """Decide a task's pending approvals, and return them."""
+    pending = api("GET", "/approvals?status=PENDING&limit=200")["items"]
+    found = [approval for approval in pending if approval["subject_id"] == task_id]
+    for approval in found:
+        body = {"decision": decision, "comment": "Ada decided."}
+        api("POST", f"/approvals/{approval['id']}/decision", body, "APPROVER")
+    return found
+
+
+class Agent:
+    """An agent's process, which another one replaces when it is killed."""
+
+    def __init__(self, world: World, command: Sequence[str | Path], folder: Path) -> None:
+        self._world = world
+        self._command = command
+        self._capability = f"test-{uuid.uuid4().hex}"
+        self.log = folder / f"{self._capability}.log"
+        self._start()
+
+    def _start(self) -> None:
+        body = {"name": str(uuid.uuid4()), "capabilities": [self._capability]}
+        self._row = api("POST", "/agents/register", body)
+        env = {**os.environ, "DEVART_API_KEY": self._row["api_key"], "WORLD_URL": self._world.url}
+        with self.log.open("a") as log:
+            self._process = subprocess.Popen(self._command, env=env, stdout=log, stderr=log)
+
+    def close(self) -> None:
+        """Kill the process, and requeue its tasks without waiting for their leases."""
+        self._process.kill()
+        self._process.wait()
+        api("PUT", f"/agents/{self._row['id']}/activation", {"active": False})
+
+    def crash(self) -> None:
+        """Send SIGKILL and start another agent."""
+        self.close()
+        self._start()
+
+    def create(self, **fields: Any) -> str:
+        """Create a task for this agent."""
+        body = {"required_capabilities": [self._capability], **fields}
+        return str(api("POST", "/tasks", body)["id"])
+
+    def submit(self, case: Case, *, tight: bool = False, **options: Any) -> str:
+        """Create a case's task. A tight one has a long prompt and a budget for two calls."""
+        self._world.cases[case.id] = case
+        payload = {"prompt": case.id + " word" * (36_000 if tight else 0), **options}
+        task_id = self.create(title=case.id, payload=payload, needs_approval=tight)
+        if tight:
+            budget = {"scope": "task", "scope_id": task_id, "budget_usd": 0.15, "period": "none"}
+            api("POST", "/budgets", budget)
+            decide(task_id)
+        return task_id
+
+    def finish(self, task_id: str, decision: str = "approve") -> list[Any]:
+        """Decide a task's requests until it is done without a retry, and return them."""
+        approvals: list[Any] = []
+
+        def is_done() -> bool:
+            task = api("GET", f"/tasks/{task_id}")
+            assert task["status"] != "FAILED", task["last_error"]
+            assert task["retry_count"] == 0, task["last_error"]
+            assert (self._process.poll() or 0) <= 0, self.log.read_text()
+            if task["status"] == "AWAITING_APPROVAL":
+                approvals.extend(decide(task_id, decision))
+            assert len(approvals) < 8, "approvals make no progress"
+            return bool(task["status"] == "DONE")
+
+        wait_until(is_done)
+        return approvals

@@ -1,0 +1,121 @@
+"""A scripted model provider and the back end of the tools. Both count their calls."""
+
+from __future__ import annotations
+
+import json
+import re
+import threading
+import uuid
+from collections import Counter
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+Call = tuple[str, dict[str, Any]]
+
+
+@dataclass
+class Case:
+    """One task's script, and what was done for it.
+
+    Attributes:
+        turns: the tool calls of each turn, by label. A last turn replies with text.
+        varies: whether results contain a request id.
+        hooks: by label, a function that runs during the first such call.
+        requests: the model calls that were paid.
+        runs: how often each tool call ran, by label.
+    """
+
+    turns: list[list[str]]
+    varies: bool = True
+    hooks: dict[str, Callable[[], object]] = field(default_factory=dict)
+    id: str = field(default_factory=lambda: f"case-{uuid.uuid4().hex}")
+    requests: list[Any] = field(default_factory=list)
+    runs: Counter[str] = field(default_factory=Counter)
+
+    def call(self, label: str) -> Call:
+        """Return the tool and the arguments that a label stands for."""
+        if label == "time":
+            return "get_current_time", {"timezone": "UTC"}
+        tool = {"email": "send_email", "refund": "refund", "post": "post"}.get(label, "look_up")
+        return tool, {"case": self.id, "label": label}
+
+    def run_tool(self, label: str) -> dict[str, Any]:
+        """Count a tool call and return its result."""
+        self.runs[label] += 1
+        self.hooks.pop(label, lambda: None)()
+        return {"weight": 1.5, "request_id": uuid.uuid4().hex if self.varies else "fixed"}
+
+    def reply(self, request: Any) -> dict[str, Any]:
+        """Count a model call and return the assistant's message."""
+        self.requests.append(request)
+        turn = sum(message["role"] == "assistant" for message in request["messages"])
+        offered = {tool["function"]["name"] for tool in request["tools"]}
+        if turn < len(self.turns):
+            calls = [self.call(label) for label in self.turns[turn]]
+        elif "final_answer" in offered:
+            calls = [("final_answer", {"answer": self.id})]
+        else:
+            return {"role": "assistant", "content": self.id}
+        tool_calls = [
+            {
+                **({"index": index} if request.get("stream") else {}),
+                "id": f"call_{uuid.uuid4().hex}",
+                "type": "function",
+                "function": {"name": name, "arguments": json.dumps(arguments)},
+            }
+            for index, (name, arguments) in enumerate(calls)
+        ]
+        return {"role": "assistant", "content": None, "tool_calls": tool_calls}
+
+
+class World(ThreadingHTTPServer):
+    """Serves chat completions and `/tool` for its cases."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.cases: dict[str, Case] = {}
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: World
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        case = self.server.cases[re.findall(r"case-[0-9a-f]{32}", body)[0]]
+        request = json.loads(body)
+        if self.path == "/tool":
+            self._send(json.dumps(case.run_tool(request["label"])))
+        else:
+            self._complete(case.reply(request), len(body) // 3, bool(request.get("stream")))
+
+    def _complete(self, message: dict[str, Any], tokens: int, streamed: bool) -> None:
+        head = {"id": f"chatcmpl-{uuid.uuid4().hex}", "created": 1, "model": "counted"}
+        usage = {"prompt_tokens": tokens, "completion_tokens": 20, "total_tokens": tokens + 20}
+        end = {"index": 0, "finish_reason": "tool_calls" if "tool_calls" in message else "stop"}
+        if not streamed:
+            body = {"choices": [{**end, "message": message}], "usage": usage}
+            self._send(json.dumps({**head, "object": "chat.completion", **body}))
+            return
+        chunks: list[dict[str, Any]] = [
+            {"choices": [{"index": 0, "delta": message, "finish_reason": None}]},
+            {"choices": [{**end, "delta": {}}]},
+            {"choices": [], "usage": usage},
+        ]
+        events = [json.dumps({**head, "object": "chat.completion.chunk", **it}) for it in chunks]
+        self._send("".join(f"data: {it}\n\n" for it in [*events, "[DONE]"]), "text/event-stream")
+
+    def _send(self, text: str, content_type: str = "application/json") -> None:
+        with suppress(ConnectionError):  # The agent may have been killed.
+            self.send_response(200)
+            self.send_header("Content-Type", content_type)
+            self.send_header("Content-Length", str(len(text)))
+            self.end_headers()
+            self.wfile.write(text.encode())
+
+    def log_message(self, *_: object) -> None:
+        pass
