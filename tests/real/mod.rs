@@ -1,8 +1,10 @@
 //! Third-party programs with large downloads. Only `make test-real` runs these.
 
+mod aider;
 mod coding_agents;
 mod deploy;
 mod deployment;
+mod frameworks;
 mod gateway;
 mod llama;
 mod mcp;

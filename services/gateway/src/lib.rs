@@ -27,6 +27,7 @@ mod settlement;
 mod sse;
 mod state;
 mod store;
+mod tools;
 mod usage;
 mod wire;
 
@@ -37,8 +38,8 @@ use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
 use devart_kit::endpoint::{self, ReadyCheck};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -84,8 +85,9 @@ pub async fn serve(
     });
     let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
+    let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
         format!("cannot listen on {bind}: is the port already taken?")
@@ -94,7 +96,9 @@ pub async fn serve(
     tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
     let probes = endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
-        router: probes.merge(routes::router(Arc::clone(&gateway))),
+        router: probes
+            .merge(tools)
+            .merge(routes::router(Arc::clone(&gateway))),
         turned_away: routes::too_many_connections,
         tls: None,
         unreadable: IntoResponse::into_response,
@@ -107,7 +111,7 @@ pub async fn serve(
     gateway.tasks.close();
     gateway.tasks.wait().await;
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 

@@ -10,6 +10,7 @@
 //! Nothing is kept: whoever may have missed something is told so, and fetches again.
 //! Why it is so: docs/design/realtime.md.
 
+mod access_changes;
 mod as_caller;
 mod backlog;
 mod client;
@@ -23,7 +24,6 @@ mod protocol;
 mod queue;
 mod registry;
 mod snapshot;
-mod standing;
 mod table;
 mod viewer;
 mod wal;
@@ -37,8 +37,8 @@ use devart_kit::auth::Verifier;
 use devart_kit::config::{PoolArgs, comma_separated};
 use devart_kit::connections::{self, Door, Places};
 use devart_kit::endpoint::{self, ReadyCheck};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors, memory};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -81,7 +81,7 @@ pub async fn serve(
     let pool = pool(url, &config.pool)?;
     let filters = pool_of_filters(url, &config.pool)?;
     let registry = Arc::new(Registry::default());
-    let (stream, state) = watch::channel(Stream::Away("the WAL is not read yet".to_owned()));
+    let (stream, state) = watch::channel(Stream::Away("WAL streaming has not started".to_owned()));
     let (backlog, waiting) = wal::backlog();
     let reader = Reader {
         address,
@@ -109,16 +109,16 @@ pub async fn serve(
         clients: TaskTracker::new(),
         shutdown: shutdown.clone(),
     });
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
     let ready = ready_check(pool, state, shutdown.clone());
     listen(&config, metrics, ready, Arc::clone(&shared)).await?;
     shared.clients.close();
     let heard = tokio::time::timeout(FAREWELL_TIMEOUT, shared.clients.wait());
     if heard.await.is_err() {
-        tracing::warn!("some clients did not hear that the service stops");
+        tracing::warn!("some clients were not notified of the shutdown");
     }
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 
@@ -130,7 +130,7 @@ async fn stay_small() {
     }
 }
 
-const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a database URL that can be used";
+const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a valid database URL";
 
 /// Names are looked up in no schema but Postgres' own: policies come with the names of others.
 fn pool(url: &str, args: &PoolArgs) -> anyhow::Result<PgPool> {

@@ -4,7 +4,7 @@ use serde_json::Value;
 use sqlx::PgPool;
 use uuid::Uuid;
 
-use super::lead::{Lead, now};
+use super::leader::{Leadership, now};
 use super::{Desired, Observed, Phase};
 use crate::db::{OneTrip, is_connection_error};
 
@@ -22,7 +22,7 @@ pub(super) struct Store {
     /// This process, among those that run the same.
     holder: Uuid,
     /// Whether it acts.
-    pub lead: Lead,
+    pub lead: Leadership,
 }
 
 /// What the database wants.
@@ -42,7 +42,7 @@ impl Store {
             pool,
             runner,
             holder,
-            lead: Lead::default(),
+            lead: Leadership::default(),
         }
     }
 
@@ -120,7 +120,7 @@ impl Store {
         match self.report_some(std::slice::from_ref(observed)).await {
             Err(error) if is_refusal(&error) => {
                 let id = observed.id;
-                tracing::error!(sandbox.id = %id, %error, "nothing can be said about {id}: {error}");
+                tracing::error!(sandbox.id = %id, %error, "cannot record the status of sandbox {id}: {error}");
                 Ok(Vec::new())
             }
             answer => answer,
@@ -158,7 +158,7 @@ impl Wishes {
         match (serde_json::from_value(row), id) {
             (Ok(desired), _) => self.desired.push(desired),
             (Err(error), Some(id)) => {
-                let reason = format!("the runner cannot read what is wanted: {error}");
+                let reason = format!("the runner cannot parse the sandbox specification: {error}");
                 let refused = Observed::new(id, Phase::Failed).because(&reason);
                 self.unreadable.push(refused);
             }

@@ -1,0 +1,163 @@
+//! Whether somebody may see a row, by the policies of its table, put to the row as it came.
+//!
+//! It is not looked up: replication tells of a commit a moment before others see it, and of a
+//! deleted row there is nothing to look up.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use sqlx::{PgPool, Row};
+
+use crate::as_caller::{self, literal, quoted};
+use crate::pgoutput::{self, Value};
+use crate::table::{Kind, Shape, Table, View, write_text};
+use crate::viewer::Viewer;
+
+/// How many of a group are tried before it is given up on: one may have lost a role or a session
+/// since.
+pub const MOST_TRIES: usize = 3;
+
+/// Why nobody could be judged for.
+#[derive(Debug)]
+pub struct Unjudged;
+
+/// What the condition of a view reads of a row; none when not all of it is known.
+pub fn projected(table: &Table, shape: &Shape, view: &View, row: &pgoutput::Row) -> Option<String> {
+    let mut json = String::from("{");
+    for place in &view.looks_at {
+        if json.len() > 1 {
+            json.push(',');
+        }
+        write_text(&table.relation.columns.get(*place)?.name, &mut json);
+        json.push(':');
+        match row.get(*place)? {
+            Value::Unknown => return None,
+            Value::Null => json.push_str("null"),
+            Value::Text(text) if *shape.columns[*place].kind == Kind::Json => json.push_str(text),
+            // Read by the type's own function, as it was written.
+            Value::Text(text) => write_text(text, &mut json),
+        }
+    }
+    json.push('}');
+    Some(json)
+}
+
+/// What came of a question.
+enum Answer {
+    /// For each row.
+    Seen(Vec<bool>),
+    /// One of the rows makes the condition fail.
+    BadRow(sqlx::Error),
+    /// It fails whatever the row.
+    Never(sqlx::Error),
+}
+
+/// A question about rows of one table, for viewers who all see the same.
+pub struct Judge<'a> {
+    pub pool: &'a PgPool,
+    pub table: &'a Table,
+    pub shape: &'a Shape,
+    pub view: &'a View,
+    pub viewers: &'a [Arc<Viewer>],
+}
+
+impl Judge<'_> {
+    /// Which of these rows (`projected`) they see. A row that makes the policies fail is seen by
+    /// nobody, and takes no other with it.
+    ///
+    /// # Errors
+    /// When that cannot be told.
+    pub async fn judge(&self, rows: &[String]) -> Result<Vec<bool>, Unjudged> {
+        let mut seen = vec![false; rows.len()];
+        let mut open: Vec<_> = std::iter::once(0..rows.len()).collect();
+        while let Some(range) = open.pop() {
+            let name = &self.table.relation.name;
+            match self.ask(&rows[range.clone()]).await? {
+                Answer::Seen(answers) => seen[range].copy_from_slice(&answers),
+                Answer::BadRow(_) if range.len() > 1 => {
+                    let middle = range.start + range.len() / 2;
+                    open.extend([range.start..middle, middle..range.end]);
+                }
+                Answer::BadRow(error) => {
+                    tracing::warn!(%error, "withholding a row of {name}: a policy failed: {error}");
+                }
+                Answer::Never(error) => {
+                    tracing::warn!(%error, "withholding rows of {name}: a policy failed: {error}");
+                    break;
+                }
+            }
+        }
+        Ok(seen)
+    }
+
+    /// Asks for one viewer after the other: whoever has another role by now says nothing about those
+    /// who do not.
+    async fn ask(&self, rows: &[String]) -> Result<Answer, Unjudged> {
+        let Some(condition) = &self.view.condition else {
+            return Ok(Answer::Seen(vec![false; rows.len()]));
+        };
+        let from = from(self.table, self.shape, self.view, rows);
+        for viewer in self.viewers {
+            let began_at = Instant::now();
+            let standing = match viewer.caller.role() {
+                "anon" => "''",
+                _ => "(select coalesce(devart.get_my_role()::text, ''))",
+            };
+            let question = format!(
+                "select {standing}, string_agg(case when {condition} then '1' else '0' end, '' \
+                 order by \"~place\") {from}"
+            );
+            let answer = as_caller::ask(self.pool, &viewer.caller, &question).await;
+            metrics::histogram!("devart_realtime_check_seconds").record(began_at.elapsed());
+            let answer = answer.and_then(|row| Ok((row.try_get(0)?, row.try_get(1)?)));
+            let (app_role, seen): (String, String) = match answer {
+                Ok(answer) => answer,
+                Err(error) if as_caller::is_end_of_session(&error) => continue,
+                Err(error) => return verdict(error),
+            };
+            if app_role == viewer.app_role && seen.len() == rows.len() {
+                let seen = seen.bytes().map(|it| it == b'1');
+                return Ok(Answer::Seen(seen.collect()));
+            }
+        }
+        Err(Unjudged)
+    }
+}
+
+/// Whether the same question would fail again.
+fn verdict(error: sqlx::Error) -> Result<Answer, Unjudged> {
+    let code = error.as_database_error().and_then(|it| it.code());
+    let class = code.as_ref().and_then(|code| code.get(..2));
+    match class {
+        Some("22") => Ok(Answer::BadRow(error)),
+        // A function that may not be called, or a condition that needs more than the row.
+        Some("42") => Ok(Answer::Never(error)),
+        _ => {
+            tracing::warn!(%error, "cannot check access to a row: {error}");
+            Err(Unjudged)
+        }
+    }
+}
+
+/// The rows as a table of its name, with the columns that the condition reads: should it read
+/// another one after all, that is an error, and nobody sees anything.
+fn from(table: &Table, shape: &Shape, view: &View, rows: &[String]) -> String {
+    let columns = view.looks_at.iter().map(|place| {
+        let (name, sql_type) = (
+            &table.relation.columns[*place].name,
+            &shape.columns[*place].sql_type,
+        );
+        format!("{} {sql_type}", quoted(name))
+    });
+    let mut columns: Vec<_> = columns.collect();
+    if columns.is_empty() {
+        columns.push("\"~none\" text".to_owned());
+    }
+    format!(
+        "from json_array_elements({}::json) with ordinality as \"~rows\" (\"~row\", \"~place\") \
+         cross join lateral json_to_record(\"~row\") as {} ({})",
+        literal(&format!("[{}]", rows.join(","))),
+        quoted(&table.relation.name),
+        columns.join(", ")
+    )
+}
