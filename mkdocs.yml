@@ -16,6 +16,8 @@ nav:
   - README.md
   - Guides:
       - guides/first-agent.md
+      - guides/tools.md
+      - guides/frameworks.md
       - guides/gateway.md
       - guides/runner.md
       - guides/mcp.md

@@ -10,7 +10,7 @@ from typing import Any
 
 from openai import OpenAI
 
-from devart import AgentSDK, Task, TaskFailed, ToolRejected
+from devart import AgentSDK, Task, TaskFailed
 
 MODEL = os.environ.get("DEVART_MODEL") or "mock"
 MAX_TURNS = 10
@@ -51,10 +51,7 @@ DEFINITIONS = [
 
 def run_tool(call: Any) -> dict[str, str]:
     """Run one of the model's calls, and return the message with its result."""
-    try:
-        content = TOOLS[call.function.name](**json.loads(call.function.arguments))
-    except ToolRejected as rejection:
-        content = str(rejection)
+    content = TOOLS[call.function.name](**json.loads(call.function.arguments))
     return {"role": "tool", "tool_call_id": call.id, "content": content}
 
 

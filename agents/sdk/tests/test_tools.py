@@ -257,7 +257,7 @@ def test_the_harness_approves_rejects_and_crashes() -> None:
         people=lambda it: "reject" if "eve" in it["action"] else "approve", crash_after=("send",)
     )
 
-    @harness.async_sdk.tool(approval=True)
+    @harness.async_sdk.tool(approval=True, on_reject="raise")
     async def send(to: str) -> str:
         return to
 

@@ -20,14 +20,15 @@ def refund(case: str, label: str, runtime: ToolRuntime, config: RunnableConfig) 
     return send_email(case, label)
 
 
-def build(*tools: Any) -> Any:
+def build(*tools: Any, task: Task | None = None) -> Any:
     """Return an agent with these tools."""
-    options: Any = sdk.gateway()
+    options: Any = sdk.gateway(task)
     model = ChatOpenAI(model="counted", **options)
     return create_agent(model, tools, middleware=[ToolRetryMiddleware(max_retries=0)])
 
 
-wrapped = build(sdk.tool(look_up), sdk.tool(send_email, effect="once"), refund)
+marked = [sdk.tool(look_up), sdk.tool(send_email, effect="once"), refund]
+wrapped = build(*marked)
 unwrapped = build(look_up, send_email)
 
 
@@ -43,7 +44,7 @@ def handle(task: Task) -> object:
     agent = unwrapped if task.payload.get("unwrapped") else wrapped
     state = {"messages": [("user", task.payload["prompt"])]}
     if task.payload.get("stream"):
-        return stream(agent, state)
+        return stream(build(*marked, task=task), state)
     return agent.invoke(state)["messages"][-1].content
 
 

@@ -23,7 +23,9 @@ async def refund(context: RunContextWrapper[None], case: str, label: str) -> str
 def build(*tools: Any) -> Agent:
     """Return an agent with these tools."""
     model = OpenAIChatCompletionsModel("counted", AsyncOpenAI(**sdk.gateway()))
-    return Agent(name="support", model=model, tools=[function_tool(it) for it in tools])
+    # By default the model does not see an exception's text.
+    show_errors = function_tool(failure_error_function=lambda _, error: str(error))
+    return Agent(name="support", model=model, tools=[show_errors(it) for it in tools])
 
 
 wrapped = build(sdk.tool(look_up), sdk.tool(send_email, effect="once"), refund)

@@ -6,11 +6,10 @@ import back_end
 from back_end import send_email
 from openai import AsyncOpenAI
 from pydantic_ai import Agent, ModelRetry, RunContext
-from pydantic_ai.capabilities import Hooks
 from pydantic_ai.models.openai import OpenAIChatModel
 from pydantic_ai.providers.openai import OpenAIProvider
 
-from devart import AgentSDK, Task, ToolRejected
+from devart import AgentSDK, Task
 
 sdk = AgentSDK.from_env()
 
@@ -29,17 +28,10 @@ def refund(context: RunContext[Any], case: str, label: str) -> str:
     return send_email(case, label)
 
 
-def tell_model(context: RunContext[Any], /, *, error: Exception, **_: Any) -> str:
-    """Give a rejection to the model."""
-    if isinstance(error, ToolRejected):
-        return str(error)
-    raise error
-
-
 provider = OpenAIProvider(openai_client=AsyncOpenAI(**sdk.gateway()))
 model = OpenAIChatModel("counted", provider=provider)
 tools: list[Any] = [sdk.tool(look_up), sdk.tool(send_email, effect="once"), refund]
-wrapped = Agent(model, tools=tools, capabilities=[Hooks(tool_execute_error=tell_model)])
+wrapped = Agent(model, tools=tools)
 unwrapped = Agent(model, tools=[look_up, send_email])
 
 

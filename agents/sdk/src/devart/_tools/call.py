@@ -46,14 +46,22 @@ class ToolCall:
         task: the task that makes the call.
         values: converts the result.
         request: the `tool`, `arguments`, `effect` and `approval` of the call.
+        raises: whether a rejection is raised instead of returned.
     """
 
     def __init__(
-        self, client: Calls, task: Task[Any], values: Values, request: Mapping[str, Any]
+        self,
+        client: Calls,
+        task: Task[Any],
+        values: Values,
+        request: Mapping[str, Any],
+        *,
+        raises: bool,
     ) -> None:
         self._client = client
         self._task = task
         self._values = values
+        self._raises = raises
         self._name = request["tool"]
         digest = hashlib.sha256(f"{self._name} {request['arguments']}".encode()).digest()
         self._request = {**request, "occurrence": task.attempt_state.next_occurrence(digest)}
@@ -114,11 +122,13 @@ class ToolCall:
             )
         if verdict == "waiting":
             _leave(self._task, f"for approval of tool {self._name}")
-        if verdict == "rejected":
+        if verdict == "rejected" and self._raises:
             raise ToolRejected(self._permit["error"])
         return verdict == "run"
 
     def _replay(self) -> Any:
+        if self._permit["verdict"] == "rejected":
+            return f"Error: {self._permit['error']}"
         _log.info("replayed tool %s of task %s", self._name, self._task.id)
         result, error = self._permit.get("result"), self._permit.get("error")
         if error is not None:

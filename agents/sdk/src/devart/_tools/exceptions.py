@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-from typing import Any
+from typing import Any, cast
 
 from devart._core.errors import ToolError
 from devart._core.text import storable, text_of
@@ -51,6 +51,5 @@ def rebuild(text: str, described: str | None) -> Exception:
                 "__str__": lambda _: text,
                 "__repr__": lambda _: shown,
             }
-            error = type(name, (cls,), members)(text)
-            return error
+            return cast(Exception, type(name, (cls,), members)(text))
     return ToolError(text)

@@ -34,6 +34,7 @@ class Tools:
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
+        on_reject: str = ...,
     ) -> _F: ...
 
     @overload
@@ -44,6 +45,7 @@ class Tools:
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
+        on_reject: str = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(
@@ -54,6 +56,7 @@ class Tools:
         approval: bool | Callable[..., bool] = False,
         name: str | None = None,
         task: Task[Any] | None = None,
+        on_reject: str = "return",
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -63,8 +66,7 @@ class Tools:
             @sdk.tool(approval=True)
             def send_email(to: str, text: str) -> str: ...
 
-        A rejected call raises `ToolRejected`. Outside a task the function just runs, unless the
-        call needs approval.
+        Outside a task the function just runs, unless the call needs approval.
 
         Args:
             function: a plain or async function. Its signature and docstring are kept.
@@ -73,6 +75,8 @@ class Tools:
                 tool's arguments by name and decides. Either implies `effect="once"`.
             name: up to 128 characters without slashes or spaces; None for the function's name.
             task: None for the task that is current at each call.
+            on_reject: `return` makes a rejected call return an error message for the model, since
+                frameworks hide exceptions from it. `raise` raises `ToolRejected` instead.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -81,12 +85,27 @@ class Tools:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
         if not (isinstance(approval, bool) or callable(approval)) or _is_async(approval):
             raise TypeError("approval must be True, False or a plain function")
+        if on_reject not in ("return", "raise"):
+            raise ValueError("on_reject must be return or raise")
         if function is None:
             return functools.partial(
-                self.tool, effect=effect, approval=approval, name=name, task=task
+                self.tool,
+                effect=effect,
+                approval=approval,
+                name=name,
+                task=task,
+                on_reject=on_reject,
             )
         effect = "once" if approval else effect
-        return _Tool(self._blocking_client(), function, name, effect, approval, task).wrapper()
+        return _Tool(
+            self._blocking_client(),
+            function,
+            name,
+            effect,
+            approval,
+            task,
+            raises=on_reject == "raise",
+        ).wrapper()
 
 
 class _Tool:
@@ -98,6 +117,8 @@ class _Tool:
         effect: str,
         approval: bool | Callable[..., bool],
         task: Task[Any] | None,
+        *,
+        raises: bool,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -116,6 +137,7 @@ class _Tool:
         self._effect = effect
         self._approval = approval
         self._task = task
+        self._raises = raises
         self._values = Values(client, function)
 
     def wrapper(self) -> Callable[..., Any]:
@@ -143,7 +165,7 @@ class _Tool:
                 "effect": self._effect,
                 "approval": asks,
             }
-            return ToolCall(self._client, task, self._values, request)
+            return ToolCall(self._client, task, self._values, request, raises=self._raises)
         if self._client._is_consuming():
             raise RuntimeError(
                 f"tool {self._name} was called in a thread that has no current task: wrap it "
