@@ -53,7 +53,7 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
             "task appears: CRITICAL \"Code Review",
             "dies during the summary task, after paying 0.0025",
             "step write of task",
-            "is done already, 0.0025",
+            "was replayed, so its 0.0025",
             "approval is requested to publish exactly this",
             "a supervisor approves the review: it is APPROVED",
             "the pull request has this review, once",

@@ -74,7 +74,7 @@ export class Lease {
 
   /** Ends the handler of a task that now waits. */
   leave(waitsFor: string): never {
-    const waits = new TaskWaits(`task ${this.task.task_id} waits for ${waitsFor}`);
+    const waits = new TaskWaits(`task ${this.task.task_id} is waiting for ${waitsFor}`);
     this.end(waits);
     throw waits;
   }

@@ -87,7 +87,7 @@ def test_a_service_is_deferred(ledger: Ledger, client: Client) -> None:
     with client.spend("s", estimate="0.4") as spend:
         assert spend.defer(1.2, reason="busy") == datetime(2099, 1, 1, tzinfo=timezone.utc)
         spend.defer(until=until)
-        with pytest.raises(ValueError, match="only one of them"):
+        with pytest.raises(ValueError, match="but not both"):
             spend.defer(1, until=until)
         spend.release()
     path = "/api/services/s/defer"

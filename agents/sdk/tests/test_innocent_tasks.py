@@ -293,8 +293,8 @@ def test_an_error_that_cannot_be_shown_is_reported_all_the_same(
     ("result", "reason"),
     [
         ({"rows": [1, object()]}, r"result.rows[1]"),
-        ({"text": "a\0b"}, r"result.text has the character \x00"),
-        (["\ud800"], r"result[0] has the character \ud800"),
+        ({"text": "a\0b"}, r"result.text contains the character \x00"),
+        (["\ud800"], r"result[0] contains the character \ud800"),
         (float("nan"), "nan"),
         (b"bytes", "base64"),
     ],

@@ -95,7 +95,7 @@ def test_a_settlement_has_an_amount_or_usage(
     client: Client, service_id: str, costs: tuple[Any, ...]
 ) -> None:
     with client.spend(service_id, estimate="0.1") as spend:
-        with pytest.raises(ValueError, match="only one of them"):
+        with pytest.raises(ValueError, match="but not both"):
             spend.settle(*costs[:1], usage=costs[1] if costs else None)
         spend.settle("0.1")
 

@@ -157,7 +157,7 @@ def test_a_refused_task_waits_for_budget_and_goes_on_when_there_is_some(
     client.run(handle, max_tasks=1)
     waiting = admin.task(task_id)
     assert (waiting["status"], waiting["retry_count"]) == ("AWAITING_APPROVAL", 0)
-    assert f"the budget refused task {task_id}" in caplog.text
+    assert f"could not reserve money for task {task_id}" in caplog.text
     assert "Traceback" not in caplog.text
     assert "dropped the outcome" not in caplog.text
 

@@ -134,7 +134,7 @@ def test_a_task_does_not_wait_while_one_of_its_steps_runs(
         with rehearsal.sdk.step("outer"):
             leave(rehearsal.sdk)
 
-    with pytest.raises(StepRefused, match="step outer still runs") as refused:
+    with pytest.raises(StepRefused, match="step outer is still running") as refused:
         rehearsal.run(handle)
     assert not refused.value.retryable
     assert rehearsal.attempts == 1
@@ -152,7 +152,7 @@ def test_people_are_not_asked_about_a_step_while_another_runs() -> None:
         with rehearsal.sdk.step("outer"):
             rehearsal.sdk.step("pay", effect="once")(pay)
 
-    with pytest.raises(StepRefused, match="step outer still runs"):
+    with pytest.raises(StepRefused, match="step outer is still running"):
         rehearsal.run(handle)
     assert rehearsal.attempts == 1
 

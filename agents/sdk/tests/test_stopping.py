@@ -51,7 +51,7 @@ def test_of_two_runs_that_begin_at_once_one_is_refused(
         runs = [threads.submit(client.run, lambda _: None, 1) for _ in range(2)]
         failures = [run.exception(15) for run in runs]
     assert failures.count(None) == 1
-    assert "running already" in str(failures)
+    assert "already running" in str(failures)
 
 
 def test_what_a_late_claim_brings_goes_back_and_is_not_begun(

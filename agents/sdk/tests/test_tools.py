@@ -134,7 +134,7 @@ def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice)
         lambda: [draw("a"), draw("a"), draw("b")],
         lambda: [draw("b"), draw(size=1, deck="a"), draw("a", 1), draw("a")],
     ]
-    assert twice(lambda: attempts.pop(0)()) == [[0, 1, 2], [2, 0, 1, 3]]
+    assert twice(lambda: list(attempts.pop(0)())) == [[0, 1, 2], [2, 0, 1, 3]]
 
 
 def test_a_thread_without_a_task_is_refused(client: Client, twice: Twice) -> None:

@@ -153,7 +153,7 @@ class AsyncAgentSDK(Tools):
         if signals and threading.current_thread() is not threading.main_thread():
             # Found out later, it would leave a worker behind that never runs.
             raise RuntimeError(
-                "signals=True works in the main thread only: leave it out, and call stop()"
+                "signals=True works only in the main thread: omit it and call stop()"
             )
         worker = self.sdk._consumer_for(
             handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload, loop

@@ -491,7 +491,7 @@ class Client(
         body = dict(detail or {})
         body.pop("lease_tokens", None)
         if tasks is not None:
-            body["lease_tokens"] = [_token(task, "each of tasks") for task in tasks]
+            body["lease_tokens"] = [_token(task, "each item in tasks") for task in tasks]
         answer = self._call("PUT", "/api/agents/heartbeat", {"detail": body}, _HEARTBEAT_PATIENCE)
         return read_answer(HeartbeatAnswer.from_json, answer)
 
@@ -533,7 +533,7 @@ class Client(
         """
         worker = self._running_worker()
         if worker is None:
-            _log.info("stop() found nothing to stop: this client is not running")
+            _log.info("stop() had no effect: this client is not running")
             return False
         worker.stop()
         return True
@@ -564,7 +564,7 @@ class Client(
         )
         # Looked for and noted in one: two threads may come at the same time.
         if self._workers.setdefault(os.getpid(), worker) is not worker:
-            raise RuntimeError("this client is running already")
+            raise RuntimeError("this client is already running")
         if self._closing:
             self._workers.pop(os.getpid(), None)
             raise RuntimeError("this client is closed")

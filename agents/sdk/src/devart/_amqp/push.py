@@ -96,7 +96,7 @@ class Push:
                 invitation.task_id, str(uuid.uuid5(self._starts, invitation.key))
             )
         except (InvalidArgument, NotFound) as error:
-            _log.error("ignored message %s, which names no task: %s", invitation.key, error)
+            _log.error("ignored invalid task message %s: %s", invitation.key, error)
             self._forget(invitation)
             return []
         except BaseException:

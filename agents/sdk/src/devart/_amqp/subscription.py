@@ -151,7 +151,7 @@ class Subscription:
             consumers = cast("Channel", await channel.get_underlay_channel()).consumers
             await self._wait_until(lambda: self._lost or self._paused or tag not in consumers)
             if not self._lost and tag not in consumers:
-                raise RuntimeError("the broker ended the consumer")
+                raise RuntimeError("the broker cancelled the consumer")
             if not self._lost:
                 await queue.cancel(tag, timeout=_ANSWER_SECONDS)
         finally:

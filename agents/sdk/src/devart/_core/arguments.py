@@ -27,7 +27,7 @@ _MAX_DIGITS = 30
 def whole(name: str, value: object, least: int, most: int | None = None) -> int:
     """Return a whole number within limits; True and 2.0 are none."""
     if isinstance(value, bool) or not isinstance(value, int):
-        raise TypeError(f"{name} must be a whole number, not {_shown(value)}")
+        raise TypeError(f"{name} must be an integer, not {_shown(value)}")
     if value < least or (most is not None and value > most):
         limits = f"at least {least}" if most is None else f"{least} to {most}"
         raise ValueError(f"{name} must be {limits}, not {_shown(value)}")
@@ -60,7 +60,7 @@ def text(name: str, value: object) -> str:
     if not isinstance(value, str):
         raise TypeError(f"{name} must be a string, not {_shown(value)}")
     if (wrong := first_not_storable(value)) is not None:
-        raise ValueError(f"{name} has the character {wrong}, which cannot be stored")
+        raise ValueError(f"{name} contains the character {wrong}, which cannot be stored")
     return value
 
 
@@ -167,9 +167,9 @@ def api_url(value: str) -> str:
     """Return the API's URL."""
     parts = _url("api_url", value, ("http", "https"))
     if "@" in parts.netloc:
-        raise ValueError("api_url must have no user and password: the agent's key is enough")
+        raise ValueError("api_url must not contain a user name or password")
     if parts.query or parts.fragment:
-        raise ValueError("api_url must have no query and no fragment")
+        raise ValueError("api_url must not contain a query or a fragment")
     return value
 
 
@@ -178,9 +178,7 @@ def broker_url(value: str) -> str:
     parts = _url("rabbitmq_url", value, ("amqp", "amqps"))
     # An unescaped / or ? or # in a password ends the host early, and what follows holds an @.
     if "@" in parts.path + parts.query + parts.fragment or parts.fragment:
-        raise ValueError(
-            "rabbitmq_url must have special characters of its password percent-encoded"
-        )
+        raise ValueError("rabbitmq_url must percent-encode special characters in its password")
     return value
 
 
@@ -191,7 +189,7 @@ def _url(name: str, value: str, schemes: tuple[str, str]) -> SplitResult:
     if not value.startswith(tuple(f"{scheme}://" for scheme in schemes)):
         raise ValueError(f"{name} must begin with {schemes[0]}:// or {schemes[1]}://")
     if any(character.isspace() or not character.isprintable() for character in value):
-        raise ValueError(f"{name} must have no spaces and no control characters")
+        raise ValueError(f"{name} must not contain spaces or control characters")
     try:
         parts = urlsplit(value)
         host, _ = parts.hostname, parts.port
@@ -201,14 +199,14 @@ def _url(name: str, value: str, schemes: tuple[str, str]) -> SplitResult:
             "percent-encoded"
         ) from None
     if not host:
-        raise ValueError(f"{name} must name a host")
+        raise ValueError(f"{name} must include a host")
     try:
         # As the resolver does it, which would refuse it at every call.
         host.encode("idna")
     except UnicodeError:
-        raise ValueError(f"{name} must name a valid host") from None
+        raise ValueError(f"{name} must include a valid host") from None
     if "%" in host and ":" not in host:
-        raise ValueError(f"{name} must name a host without percent signs")
+        raise ValueError(f"{name} must not contain a percent sign in its host")
     return parts
 
 

@@ -201,7 +201,7 @@ class TaskFailed(Exception):
         try:
             self.retryable = arguments.flag("retryable", retryable)
         except TypeError as error:
-            message = f"{message} ({error}; taken as True)"
+            message = f"{message} ({error}; using True)"
         try:
             self.retry_after = arguments.retry_after(retry_after)
         except (TypeError, ValueError) as error:

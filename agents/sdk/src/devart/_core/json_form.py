@@ -162,7 +162,7 @@ class _Form:
 
 def _text(value: str, place: str) -> str:
     if (wrong := first_not_storable(value)) is not None:
-        raise ValueError(f"{place} has the character {wrong}, which cannot be stored")
+        raise ValueError(f"{place} contains the character {wrong}, which cannot be stored")
     return str(value)
 
 

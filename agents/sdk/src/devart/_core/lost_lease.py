@@ -65,4 +65,4 @@ def _call(callback: Callable[[], object]) -> None:
     try:
         callback()
     except BaseException:
-        _log.exception("a callback for a lost lease raised")
+        _log.exception("a lease_lost callback raised an exception")

@@ -486,11 +486,11 @@ def parse_time(text: str) -> datetime:
     Python 3.10's `fromisoformat` takes neither Z nor five digits of a second.
 
     Raises:
-        ValueError: the text is not a time with a zone.
+        ValueError: the text is invalid timestamp with time zone.
     """
     match = _TIME.fullmatch(text)
     if match is None:
-        raise ValueError(f"not a time with a zone: {text!r}")
+        raise ValueError(f"invalid timestamp with time zone: {text!r}")
     microseconds = (match["fraction"] or "").ljust(6, "0")[:6]
     zone = match["zone"].replace("Z", "+00:00")
     if len(zone) == len("+00"):

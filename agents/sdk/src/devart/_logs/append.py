@@ -72,7 +72,7 @@ class TaskLogs(Calls):
             raise ValueError(f"level must be debug, info, warning or error, not {level!r}")
         messages = [lines] if isinstance(lines, str) else list(lines)
         if not all(isinstance(message, str) for message in messages):
-            raise TypeError("lines must be a string or strings")
+            raise TypeError("lines must be a string or a list of strings")
         target = task or task_in_hand()
         if target is None:
             raise RuntimeError("no current task in this thread: pass task=task")

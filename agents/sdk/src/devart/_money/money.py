@@ -265,7 +265,7 @@ class Money(Calls):
         patience: Patience | None = None,
     ) -> Settlement:
         if (amount_usd is None) == (usage is None):
-            raise ValueError("amount_usd or usage must be given, and only one of them")
+            raise ValueError("amount_usd or usage must be given, but not both")
         path, amount = _charge_path(hold_id, "settle"), exact_usd("amount_usd", amount_usd)
 
         def send(units: Units | None) -> Settlement:
@@ -426,7 +426,7 @@ class Money(Calls):
             TypeError, ValueError: not exactly one valid `seconds` or `until` is given.
         """
         if (seconds is None) == (until is None):
-            raise ValueError("seconds or until must be given, and only one of them")
+            raise ValueError("seconds or until must be given, but not both")
         body: dict[str, Any] = {} if reason is None else {"reason": reason}
         if seconds is not None:
             body["seconds"] = math.ceil(arguments.seconds("seconds", seconds))

@@ -346,7 +346,7 @@ class Spend:
         """Note what was spent, so that the end of the block knows it whatever happens."""
         self._unspent = False
         if (amount is None) == (usage is None):
-            raise ValueError("amount or usage must be given, and only one of them")
+            raise ValueError("amount or usage must be given, but not both")
         cost = exact_usd("amount", amount), units_of(usage)
         if not self._settled:
             self._cost = cost

@@ -206,7 +206,7 @@ class Sandbox:
         """
         target = _absolute(path)
         if not target.name:
-            raise ValueError("path must name a file")
+            raise ValueError("path must include a file name")
         patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
         self._call("PUT", self._files(target.parent), _packed(target.name, content), patience)
 
@@ -289,7 +289,7 @@ def _command(command: Iterable[str]) -> list[str]:
         raise TypeError("command must be a list of strings, such as ['sh', '-c', 'ls | wc']")
     parts = [arguments.text("command", os.fspath(part)) for part in command]
     if not parts or not parts[0]:
-        raise ValueError("command must name a program")
+        raise ValueError("command must not be empty")
     return parts
 
 

@@ -263,7 +263,7 @@ def _next_key(task: Task[Any], key: str) -> str:
     if name in {".", ".."}:  # a path would lose it
         raise ValueError("key must not be . or ..")
     if len(name) > _MAX_KEY_CHARACTERS:
-        raise ValueError(f"key must be up to {_MAX_KEY_CHARACTERS} characters long")
+        raise ValueError(f"key must be at most {_MAX_KEY_CHARACTERS} characters long")
     return name
 
 
@@ -288,7 +288,7 @@ def _between_steps() -> Iterator[None]:
 def _leave(task: Task[Any], why: str) -> NoReturn:
     """End the handler of a task that has left this agent."""
     task.attempt_state.waits = task.reported = True
-    raise TaskWaits(f"task {task.id} waits {why}")
+    raise TaskWaits(f"task {task.id} is waiting {why}")
 
 
 def _whole_seconds(timeout: float) -> int:

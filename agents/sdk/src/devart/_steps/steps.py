@@ -115,7 +115,7 @@ class Step:
             self._note_done()
             self._note_result(permit.result)
             _log.info(
-                "step %s of task %s is done already, %s USD are not paid again",
+                "step %s of task %s was replayed, so its %s USD is not paid again",
                 self.key,
                 self._task.id,
                 self.saved_usd or 0,
@@ -178,7 +178,7 @@ class Step:
                 cannot be settled. The result is saved.
         """
         if spend is None and not (amount is None and usage is None):
-            raise ValueError("spend must be given with amount and usage")
+            raise ValueError("spend must be given when amount or usage is")
         if self.done:
             _log.warning(
                 "step %s of task %s was already saved and keeps its first result",
@@ -333,7 +333,7 @@ class Step:
         except LeaseLost:
             raise
         except Conflict as refusal:
-            _log.info("step %s is in another state: %s", self.key, refusal)
+            _log.info("could not mark step %s as failed: %s", self.key, refusal)
 
 
 async def _ready(result: object) -> object:

@@ -70,7 +70,7 @@ class HandlerRunner:
         # Whoever finds the loop abandoned gives the tasks back.
         while not wait([running], _TICK_SECONDS).done:
             if task.lease_lost.is_set() and self.abandoned:
-                raise RuntimeError("the event loop ended before this handler")
+                raise RuntimeError("the event loop stopped before this handler finished")
         value, error = running.result()
         if error is not None:
             raise error

@@ -233,4 +233,4 @@ def _call(name: str, callback: Callable[[], object]) -> None:
     try:
         callback()
     except BaseException:
-        _log.exception("%s raised", name)
+        _log.exception("%s raised an exception", name)

@@ -378,7 +378,7 @@ class Worker:
         if task.lease_lost.is_set():
             _log.info("the handler of task %s ended after its lease was lost", task.id)
         else:
-            _log.warning("the handler of task %s raised", task.id, exc_info=error)
+            _log.warning("the handler of task %s raised an exception", task.id, exc_info=error)
         wait = seconds_to_wait(error) if refusal is not None else None
         return Outcome(None, describe_error(error), is_retryable(error), wait)
 
@@ -400,7 +400,7 @@ class Worker:
             self._put_off(task, str(refusal))
             return None
         # Says all that there is to say; a task that waits for budget is reported.
-        _log.warning("the budget refused task %s: %s", task.id, refusal)
+        _log.warning("could not reserve money for task %s: %s", task.id, refusal)
         return Outcome(
             None, str(refusal), is_retryable(refusal), _seconds_until(refusal.deferred_until)
         )

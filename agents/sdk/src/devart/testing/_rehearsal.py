@@ -210,7 +210,7 @@ class Rehearsal:
 
     def _refuse_running_step(self) -> None:
         for key in self._running:
-            detail = f"step {key} still runs: finish that before the task waits"
+            detail = f"The task cannot wait while step {key} is still running."
             raise error_from_problem(409, {"code": "wrong_state", "detail": detail})
 
     def _all_children(self) -> list[Any]:

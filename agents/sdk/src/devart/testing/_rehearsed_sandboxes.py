@@ -73,7 +73,7 @@ class RehearsedSandboxes:
                     entry.size = len(content)
                     archive.addfile(entry, io.BytesIO(content))
             if not archive.getmembers():
-                raise error_from_problem(404, {"detail": f"there is no {path}"})
+                raise error_from_problem(404, {"detail": f"{path} does not exist"})
         return packed.getvalue()
 
 
