@@ -131,7 +131,7 @@ async function send<T>(lease: Lease, action: string, body: object): Promise<T> {
 
 function asError(thrown: unknown): Error {
   if (thrown instanceof Error) return thrown;
-  return new Error(typeof thrown === "object" ? JSON.stringify(thrown) : String(thrown as string));
+  return new Error(typeof thrown === "string" ? thrown : JSON.stringify(thrown));
 }
 
 function argumentsText(input: unknown): string {

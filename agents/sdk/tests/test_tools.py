@@ -107,7 +107,7 @@ def test_an_exception_is_not_replayed_after_a_reported_failure(
     admin: Admin, agent: Agent, client: Client
 ) -> None:
     divisors = [1, 0]
-    divide = client.tool(lambda: 1 // divisors.pop(), name="divide")
+    divide: Callable[[], int] = client.tool(lambda: 1 // divisors.pop(), name="divide")
     task_id = admin.create_task(agent)
     client.run(lambda _: divide(), 2)
     assert (admin.task(task_id)["result"], admin.task(task_id)["retry_count"]) == (1, 1)
@@ -129,7 +129,7 @@ def test_arguments_over_the_limit_are_refused(client: Client, twice: Twice) -> N
 
 def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
     numbers = iter(range(9))
-    draw = client.tool(lambda deck, size=1: next(numbers), name="draw")
+    draw: Callable[..., int] = client.tool(lambda deck, size=1: next(numbers), name="draw")
     attempts: list[Callable[[], list[int]]] = [
         lambda: [draw("a"), draw("a"), draw("b")],
         lambda: [draw("b"), draw(size=1, deck="a"), draw("a", 1), draw("a")],

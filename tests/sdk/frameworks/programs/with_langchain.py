@@ -1,5 +1,8 @@
 """The test agent in LangChain."""
 
+# Only `make test-real` installs this framework.
+# mypy: disable-error-code="import-not-found"
+
 from typing import Any
 
 from back_end import look_up, send_email

@@ -1,5 +1,8 @@
 """The test agent in smolagents."""
 
+# Only `make test-real` installs this framework.
+# mypy: disable-error-code="import-not-found"
+
 from back_end import look_up, send_email
 from openai import OpenAI
 from smolagents import OpenAIModel, ToolCallingAgent, tool

@@ -15,11 +15,11 @@ from devart._core.task_in_hand import task_in_hand
 class CurrentKey(str):
     """An `api_key` that the `openai` package calls for each request. Others read it as text."""
 
-    find: Callable[[], str]
+    lookup: Callable[[], str]
 
     def __call__(self) -> str:
         """Return the current task's key."""
-        return _AwaitableKey(self.find())
+        return _AwaitableKey(self.lookup())
 
     def __deepcopy__(self, _: object) -> CurrentKey:
         return self
@@ -59,7 +59,7 @@ class CurrentHeaders(Mapping[str, str]):
 
 
 def bearer_auth(
-    find: Callable[[bytes], str], in_thread: Callable[[Callable[[], str]], Awaitable[str]]
+    lookup: Callable[[bytes], str], in_thread: Callable[[Callable[[], str]], Awaitable[str]]
 ) -> Any:
     """Return an `Auth` that finds each request's key from its body.
 
@@ -71,12 +71,12 @@ def bearer_auth(
 
     class GatewayAuth(*dict.fromkeys(bases)):  # type: ignore[misc]
         def sync_auth_flow(self, request: httpx.Request) -> Any:
-            request.headers["Authorization"] = f"Bearer {find(request.read())}"
+            request.headers["Authorization"] = f"Bearer {lookup(request.read())}"
             yield request
 
         async def async_auth_flow(self, request: httpx.Request) -> Any:
             body = await request.aread()
-            request.headers["Authorization"] = f"Bearer {await in_thread(lambda: find(body))}"
+            request.headers["Authorization"] = f"Bearer {await in_thread(lambda: lookup(body))}"
             yield request
 
     return GatewayAuth()

@@ -65,10 +65,10 @@ class Gateway(Calls):
         url, text = self._request_access(creator) if creator else (self._address(), "no-task")
         key = CurrentKey(text)
         # A client that a handler created also works in that handler's plain threads.
-        key.find = lambda: self._key(task_in_hand() or creator, "gateway(task=task)")
+        key.lookup = lambda: self._key(task_in_hand() or creator, "gateway(task=task)")
         options: dict[str, Any] = {"base_url": f"{url}/v1", "api_key": key}
         if creator is None:
-            options["default_headers"] = CurrentHeaders(key.find)
+            options["default_headers"] = CurrentHeaders(key.lookup)
         return cast(GatewayOptions, options)
 
     def mcp_server(self, name: str, task: Task[Any] | None = None) -> Any:
