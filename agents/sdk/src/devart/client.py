@@ -33,6 +33,7 @@ from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
 from devart._steps.durable import Durable
+from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
 from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience, Transport
@@ -55,12 +56,16 @@ _HEARTBEAT_PATIENCE = Patience(answer_seconds=10.0, retry_seconds=0.0)
 _LEAVING_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=5.0)
 # Whoever connects to a broker tries again by itself.
 _LOGIN_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
+# The status only decides what is logged.
+_STATUS_PATIENCE = Patience(answer_seconds=2.0, retry_seconds=0.0)
 _MAX_ERROR_CHARACTERS = 10_000
 _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
-class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs):
+class Client(
+    Money, Gateway, Durable, Tools, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs
+):
     """An agent's HTTP connection to devart. Thread-safe.
 
     Every call is safe to repeat and is retried with backoff when no response arrives. Any method
@@ -486,7 +491,7 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         body = dict(detail or {})
         body.pop("lease_tokens", None)
         if tasks is not None:
-            body["lease_tokens"] = [_token(task, "each of tasks") for task in tasks]
+            body["lease_tokens"] = [_token(task, "each item in tasks") for task in tasks]
         answer = self._call("PUT", "/api/agents/heartbeat", {"detail": body}, _HEARTBEAT_PATIENCE)
         return read_answer(HeartbeatAnswer.from_json, answer)
 
@@ -528,7 +533,7 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         """
         worker = self._running_worker()
         if worker is None:
-            _log.info("stop() found nothing to stop: this client is not running")
+            _log.info("stop() had no effect: this client is not running")
             return False
         worker.stop()
         return True
@@ -559,7 +564,7 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
         )
         # Looked for and noted in one: two threads may come at the same time.
         if self._workers.setdefault(os.getpid(), worker) is not worker:
-            raise RuntimeError("this client is running already")
+            raise RuntimeError("this client is already running")
         if self._closing:
             self._workers.pop(os.getpid(), None)
             raise RuntimeError("this client is closed")
@@ -591,6 +596,17 @@ class Client(Money, Gateway, Durable, Sandboxes, Knowledge, Reviews, Approvals, 
 
     def _in_use(self) -> AbstractContextManager[object]:
         return self._transport.in_use()
+
+    def _blocking_client(self) -> Client:
+        return self
+
+    def _is_consuming(self) -> bool:
+        return self._at_work.is_set()
+
+    def _status_now(self, task: Task) -> str:
+        path, read = f"/api/tasks/{task.id}", TaskRecord.from_json
+        record: TaskRecord = self._call("GET", path, None, _STATUS_PATIENCE, read=read)
+        return record.status
 
     async def _in_thread(
         self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None

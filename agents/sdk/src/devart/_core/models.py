@@ -14,6 +14,7 @@ from datetime import datetime
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Generic
 
+from devart._core.attempt import Attempt
 from devart._core.claimed_hold import ClaimedHold
 from devart._core.lost_lease import LostLease
 from devart._core.pull_request import PullRequest
@@ -63,6 +64,7 @@ class Task(Generic[PayloadT]):
         stop_notice: internal state of `should_stop`.
         step_names: internal state of this attempt's steps.
         pull_request: the pull request in the payload, if any.
+        attempt_state: internal state of this attempt's tool calls and gateway key.
     """
 
     id: str
@@ -84,6 +86,7 @@ class Task(Generic[PayloadT]):
     stop_notice: StopNotice = field(default_factory=StopNotice, repr=False)
     step_names: StepNames = field(default_factory=StepNames, repr=False)
     pull_request: PullRequest | None = field(default=None, repr=False)
+    attempt_state: Attempt = field(default_factory=Attempt, repr=False)
 
     @classmethod
     def from_json(cls: type[Task[Any]], row: Mapping[str, Any]) -> Task[Any]:
@@ -483,11 +486,11 @@ def parse_time(text: str) -> datetime:
     Python 3.10's `fromisoformat` takes neither Z nor five digits of a second.
 
     Raises:
-        ValueError: the text is not a time with a zone.
+        ValueError: the text is invalid timestamp with time zone.
     """
     match = _TIME.fullmatch(text)
     if match is None:
-        raise ValueError(f"not a time with a zone: {text!r}")
+        raise ValueError(f"invalid timestamp with time zone: {text!r}")
     microseconds = (match["fraction"] or "").ljust(6, "0")[:6]
     zone = match["zone"].replace("Z", "+00:00")
     if len(zone) == len("+00"):
