@@ -25,7 +25,7 @@ $$;
 
 -- The entries that catalog_entry can return for the names that match a pattern.
 create or replace function devart_private.catalog_matches(p_provider text, p_pattern text)
-returns setof devart.model_catalog language sql stable
+returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
     where (c.provider = p_provider
@@ -59,7 +59,7 @@ create or replace function devart_private.listed_prices(p_entry devart.model_cat
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language sql immutable
+language sql immutable rows 6
 set search_path = pg_catalog, pg_temp as $$
     select u.place, u.unit, round(u.listed * 1e-6, 12),
         case when u.tier > u.listed then p_entry.tier_tokens end,
@@ -75,7 +75,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 create or replace function devart_private.current_prices(p_service_id uuid)
-returns setof devart.service_prices language sql
+returns setof devart.service_prices language sql rows 6
 set search_path = pg_catalog, pg_temp as $$
     select p.* from devart.service_prices p
     where p.service_id = p_service_id and p.effective_from <= clock_timestamp()
@@ -120,7 +120,7 @@ returns table (
     usd_above numeric, quoted_per numeric, is_override boolean
 )
 language sql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
     select m.id, s.name::text, l.unit, p.usd_per_unit, l.usd, l.above_units, l.usd_above,
         l.quoted_per,
         p.usd_per_unit is distinct from (m.catalog_prices ->> l.unit)::numeric or exists (
@@ -136,7 +136,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by m.id, l.place
 $$;
 
--- Adds entries to the catalog, or replaces them. Errors: 22023.
+-- Adds entries to the catalog, or replaces them. Most are unchanged, and are skipped.
+-- Errors: 22023.
 create or replace function devart_private.load_model_catalog(p_entries jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -148,7 +149,13 @@ begin
         perform devart_private.refuse_argument('catalog', 'must be an array of catalog entries');
     end if;
     begin
-        for v_json in select jsonb_array_elements(p_entries) loop
+        for v_json in
+            select e.entry from jsonb_array_elements(p_entries) as e (entry)
+            left join devart.model_catalog c
+                on c.provider = e.entry ->> 'provider' and c.model = e.entry ->> 'model'
+            where (to_jsonb(c) || jsonb_build_object('as_of', e.entry -> 'as_of'))
+                is distinct from e.entry
+        loop
             v_entry := jsonb_populate_record(null::devart.model_catalog, v_json);
             v_entry.as_of := least(v_entry.as_of, current_date);
             perform devart_private.check_length('provider', v_entry.provider, 64);
@@ -186,7 +193,7 @@ create or replace function devart.update_model_prices(
 )
 returns table (model text, unit text, old_price numeric, new_price numeric, is_override boolean)
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_price record;
 begin
