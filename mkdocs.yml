@@ -16,9 +16,12 @@ nav:
   - README.md
   - Guides:
       - guides/first-agent.md
+      - guides/tools.md
+      - guides/frameworks.md
       - guides/gateway.md
       - guides/runner.md
       - guides/mcp.md
+      - guides/tool-servers.md
       - guides/python.md
       - guides/typescript.md
       - guides/tasks.md

@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use sqlx::PgConnection;
 
 /// One of them.
-#[derive(Debug, sqlx::FromRow)]
+#[derive(Debug, serde::Deserialize, sqlx::FromRow)]
 pub struct GivenKey {
     is_agents: bool,
     /// The name of the script or agent.
@@ -18,7 +18,7 @@ pub async fn of(connection: &mut PgConnection, email: &str) -> Result<Vec<GivenK
         .bind(email)
         .fetch_all(connection)
         .await
-        .with_context(|| format!("looking for the keys that {email} gave out"))
+        .with_context(|| format!("looking for the keys that {email} issued"))
 }
 
 /// Says what becomes of them now that the person may do something else.

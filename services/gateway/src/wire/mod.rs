@@ -7,9 +7,9 @@ mod responses;
 
 use serde_json::{Map, Value};
 
-use crate::estimate;
-use crate::route::Route;
+use crate::endpoint::Endpoint;
 use crate::usage::items;
+use crate::{estimate, sse};
 
 type Object = Map<String, Value>;
 
@@ -83,11 +83,11 @@ pub struct Reply {
 }
 
 impl Reply {
-    pub fn new(route: Route) -> Self {
+    pub fn new(route: Endpoint) -> Self {
         let assembler: Box<dyn Assembler> = match route {
-            Route::Chat | Route::Embeddings => Box::<chat::Completion>::default(),
-            Route::Responses => Box::<responses::Response>::default(),
-            Route::Messages | Route::CountTokens => Box::<messages::Message>::default(),
+            Endpoint::Chat | Endpoint::Embeddings => Box::<chat::Completion>::default(),
+            Endpoint::Responses => Box::<responses::Response>::default(),
+            Endpoint::Messages | Endpoint::CountTokens => Box::<messages::Message>::default(),
         };
         Self {
             assembler,
@@ -128,13 +128,26 @@ pub fn parse(json: &str) -> Value {
 }
 
 /// A stored response as a stream of events.
-pub fn as_stream(route: Route, response: &str, wants_usage: bool) -> String {
+pub fn as_stream(route: Endpoint, response: &str, wants_usage: bool) -> String {
     let parsed: Object = serde_json::from_str(response).unwrap_or_default();
     match route {
-        Route::Chat | Route::Embeddings => chat::as_stream(parsed, wants_usage),
-        Route::Responses => responses::as_stream(parsed),
-        Route::Messages | Route::CountTokens => messages::as_stream(parsed, response),
+        Endpoint::Chat | Endpoint::Embeddings => chat::as_stream(parsed, wants_usage),
+        Endpoint::Responses => responses::as_stream(parsed),
+        Endpoint::Messages | Endpoint::CountTokens => messages::as_stream(parsed, response),
     }
+}
+
+/// A stored stream as a client gets it: without the usage that only the gateway asked for.
+pub fn for_client(route: Endpoint, stream: String, wants_usage: bool) -> String {
+    if route != Endpoint::Chat || wants_usage {
+        return stream;
+    }
+    let (mut reply, mut splitter) = (Reply::new(route), sse::Splitter::default());
+    splitter.push(stream.as_bytes());
+    let mut events: Vec<_> = std::iter::from_fn(|| splitter.next_event()).collect();
+    events.retain(|event| reply.push(&sse::data(event)) != Event::OnlyUsage);
+    events.push(splitter.rest());
+    String::from_utf8_lossy(&events.concat()).into_owned()
 }
 
 /// Whether a response ended because it reached its output cap.
@@ -179,6 +192,18 @@ fn overwrite(object: &mut Object, newer: Object) {
     }
 }
 
+/// Updates usage with a later report. Counts never fall: some providers repeat them as 0.
+fn raise(usage: &mut Object, newer: Object) {
+    for (name, new) in newer {
+        match (usage.entry(name).or_insert(Value::Null), new) {
+            (_, Value::Null) => (),
+            (Value::Object(old), Value::Object(new)) => raise(old, new),
+            (Value::Number(old), Value::Number(new)) if new.as_f64() < old.as_f64() => (),
+            (old, new) => *old = new,
+        }
+    }
+}
+
 /// Adds a delta to what came before: texts and lists grow, and items with the same `index` merge.
 fn merge(object: &mut Object, delta: Object) {
     for (name, new) in delta {
@@ -199,9 +224,21 @@ fn merge(object: &mut Object, delta: Object) {
     }
 }
 
+/// A tool call with a name and a new id is a new call, even if the provider repeats an index or
+/// sends none. Other pieces continue the call with their id, or else the latest with their index.
 fn merge_item(list: &mut Vec<Value>, item: Value) {
-    let index = item.get("index").filter(|it| it.is_number());
-    let same = index.and_then(|index| list.iter().position(|it| it["index"] == *index));
+    let is_given = |text: &Value| text.as_str().is_some_and(|it| !it.is_empty());
+    let (index, id) = (&item["index"], &item["id"]);
+    let is_named = is_given(&item["function"]["name"]);
+    let with_id = list
+        .iter()
+        .rposition(|it| is_given(id) && it["id"] == *id && it["index"] == *index);
+    let latest = list.iter().rposition(|it| it["index"] == *index);
+    let same = match item["function"].is_object() {
+        true if is_named && (is_given(id) || index.is_null()) => with_id,
+        true => with_id.or(latest),
+        false => latest.filter(|_| index.is_number()),
+    };
     match (same.and_then(|at| list[at].as_object_mut()), item) {
         (Some(old), Value::Object(new)) => merge(old, new),
         (_, item) => list.push(item),
@@ -213,10 +250,9 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::sse;
 
     /// Streams a response and assembles it again.
-    fn round_trip(route: Route, response: &str) -> String {
+    fn round_trip(route: Endpoint, response: &str) -> String {
         let mut reply = Reply::new(route);
         let stream = as_stream(route, response, true);
         let events = stream.split_inclusive("\n\n");
@@ -249,9 +285,9 @@ mod tests {
             {"type": "function_call", "id": "f", "name": "f", "arguments": "{}"},
         ]});
         for (route, response) in [
-            (Route::Chat, chat),
-            (Route::Messages, messages),
-            (Route::Responses, responses),
+            (Endpoint::Chat, chat),
+            (Endpoint::Messages, messages),
+            (Endpoint::Responses, responses),
         ] {
             let again = round_trip(route, &response.to_string());
             assert_eq!(again.parse::<Value>().expect("JSON"), response);
@@ -261,12 +297,12 @@ mod tests {
     #[test]
     fn a_tools_input_keeps_the_order_of_its_members() {
         let response = r#"{"content":[{"type":"tool_use","input":{"z":1,"a":2}}]}"#;
-        assert!(round_trip(Route::Messages, response).contains(r#"{"z":1,"a":2}"#));
+        assert!(round_trip(Endpoint::Messages, response).contains(r#"{"z":1,"a":2}"#));
     }
 
     #[test]
     fn interleaved_tool_calls_are_joined_by_their_index() {
-        let mut reply = Reply::new(Route::Chat);
+        let mut reply = Reply::new(Endpoint::Chat);
         for (index, part) in [(0, "{\"a"), (1, "{}"), (0, "\":1}")] {
             let call = json!({"index": index, "function": {"name": "f", "arguments": part}});
             let chunk = json!({"choices": [{"index": 0, "delta": {"tool_calls": [call]}}]});

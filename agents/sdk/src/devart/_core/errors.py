@@ -201,7 +201,7 @@ class TaskFailed(Exception):
         try:
             self.retryable = arguments.flag("retryable", retryable)
         except TypeError as error:
-            message = f"{message} ({error}; taken as True)"
+            message = f"{message} ({error}; using True)"
         try:
             self.retry_after = arguments.retry_after(retry_after)
         except (TypeError, ValueError) as error:
@@ -218,6 +218,14 @@ class StepRefused(TaskFailed, ValueError):
 
     def __init__(self, message: str) -> None:
         super().__init__(message, retryable=False)
+
+
+class ToolError(Exception):
+    """A tool call has no result. The message is meant for the model."""
+
+
+class ToolRejected(ToolError):
+    """A tool call was rejected or its request expired. The message has the approver's comment."""
 
 
 class TaskStopped(Exception):

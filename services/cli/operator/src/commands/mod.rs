@@ -4,6 +4,7 @@ pub mod agent;
 pub mod approval;
 pub mod backup;
 pub mod budget;
+pub mod call;
 pub mod costs;
 pub mod github;
 pub mod knowledge;
@@ -24,6 +25,7 @@ pub mod telegram;
 pub mod token;
 pub mod tool;
 pub mod user;
+pub mod whoami;
 pub mod why;
 pub mod workflow;
 
