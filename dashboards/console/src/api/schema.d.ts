@@ -1526,7 +1526,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the gateway's address */
+        /** Get the gateway's address and providers */
         get: {
             parameters: {
                 query?: never;
@@ -2665,6 +2665,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/model-prices": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Update the prices of models */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["PriceUpdate"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PriceChanges"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/models": {
         parameters: {
             query?: never;
@@ -2758,6 +2797,44 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/models/{id}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Test a model */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    /** @description The model's id or name */
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ModelTest"];
+                    };
+                };
+            };
+        };
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -5702,6 +5779,88 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/tool-calls": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Begin a tool call */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewToolCall"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolCallPermit"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/tool-calls/{call_id}/finish": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Finish a tool call */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    call_id: string;
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["ToolCallEnd"];
+                };
+            };
+            responses: {
+                /** @description Saved */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/trust": {
         parameters: {
             query?: never;
@@ -6023,6 +6182,193 @@ export interface paths {
                 };
             };
         };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-calls": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List tool calls */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                    task_id?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ToolCall"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-calls/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a tool call */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolCall"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-rules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Set a tool rule */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewToolRule"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolRule"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-rules/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Delete a tool rule */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Deleted */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tools": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List tool servers, tools and rules */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolCatalog"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -7451,6 +7797,7 @@ export interface components {
         };
         /** @description An approver's vote and comment. */
         Decision: {
+            amount_usd?: components["schemas"]["Usd"] | null;
             /** @description Must say why something is rejected, or has to be revised. */
             comment?: string | null;
             decision: components["schemas"]["Vote"];
@@ -7818,8 +8165,18 @@ export interface components {
         };
         /** @description Where the gateway is. */
         GatewayAddress: {
+            /** @description Whether a gateway has reported in the last 30 seconds. */
+            online: boolean;
+            providers: components["schemas"]["GatewayProvider"][];
             /** @description Without `/v1`. Null: `GATEWAY_URL` is not set. */
             url: string | null;
+        };
+        /** @description A provider of a running gateway. */
+        GatewayProvider: {
+            has_key: boolean;
+            /** @description `openai` or `anthropic`. */
+            kind: string;
+            name: string;
         };
         /** @description The lease that a gateway token is for. */
         GatewayTokenRequest: {
@@ -8222,6 +8579,7 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /** @description The name of its fallback. */
             fallback: string | null;
+            health: components["schemas"]["ModelHealth"];
             held_usd: components["schemas"]["Usd"];
             /**
              * Format: uuid
@@ -8229,6 +8587,11 @@ export interface components {
              */
             id: string;
             input_price: components["schemas"]["Usd"] | null;
+            /** @description It serves all names that match, each at its catalog price. The prices here are the highest. */
+            is_pattern: boolean;
+            /** @description Kept after the model recovers. */
+            last_error: string | null;
+            last_error_at: components["schemas"]["Timestamp"] | null;
             /**
              * Format: int32
              * @description Null: unknown.
@@ -8248,8 +8611,11 @@ export interface components {
         ModelCall: {
             /** @description The agent's name. */
             agent: string | null;
-            /** Format: uuid */
-            agent_id: string;
+            /**
+             * Format: uuid
+             * @description Null for the test of a model.
+             */
+            agent_id: string | null;
             /** Format: int32 */
             attempt: number | null;
             cost_usd: components["schemas"]["Usd"] | null;
@@ -8279,18 +8645,18 @@ export interface components {
             reasoning_tokens: number | null;
             /** Format: uuid */
             replay_of: string | null;
-            /** @description An earlier attempt's stored response was returned, for free. */
+            /** @description An earlier call's stored response was returned, for free. */
             replayed: boolean;
             /** @description `chat`, `responses`, `messages` or `embeddings`. */
             route: string;
             /**
              * Format: uuid
-             * @description Of the model used.
+             * @description Of the model used. Null if the model is unknown.
              */
-            service_id: string;
+            service_id: string | null;
             /**
              * Format: int32
-             * @description The provider's.
+             * @description The provider's, or the gateway's for a refusal.
              */
             status_code: number | null;
             streamed: boolean;
@@ -8322,6 +8688,24 @@ export interface components {
          * @enum {string}
          */
         ModelCallOutcome: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
+        /**
+         * @description Whether a model works, judging by its latest call.
+         * @enum {string}
+         */
+        ModelHealth: "ok" | "untested" | "failing" | "no_provider" | "no_gateway";
+        /** @description The result of one small call. */
+        ModelTest: {
+            /**
+             * Format: uuid
+             * @description Null if no call was sent.
+             */
+            call_id: string | null;
+            cost_usd: components["schemas"]["Usd"] | null;
+            /** Format: int32 */
+            duration_ms: number | null;
+            error: string | null;
+            ok: boolean;
+        };
         /** @description Something that can unblock a task. */
         Mover: {
             /**
@@ -8712,6 +9096,31 @@ export interface components {
              *     out.
              */
             traceparent?: string | null;
+        };
+        /** @description A call of a function tool that an agent is about to make. */
+        NewToolCall: {
+            /** @description Whether a user must approve the call. Implies the effect `once`. */
+            approval?: boolean;
+            /** @description The JSON text of an object, with sorted keys and no spaces; at most 1 MiB. */
+            arguments: string;
+            effect?: components["schemas"]["StepEffect"];
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description The call's number among this attempt's calls with the same tool and arguments.
+             */
+            occurrence: number;
+            tool: string;
+        };
+        /** @description A rule to add or change. */
+        NewToolRule: {
+            action: components["schemas"]["ToolAction"];
+            /**
+             * @description `SERVER/TOOL`, in which `*` matches any text.
+             * @example github/create_*
+             */
+            pattern: string;
         };
         /** @description A view to save. Replaces one with the same page and name. */
         NewView: {
@@ -9384,6 +9793,7 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** @description The name of its fallback. */
                 fallback: string | null;
+                health: components["schemas"]["ModelHealth"];
                 held_usd: components["schemas"]["Usd"];
                 /**
                  * Format: uuid
@@ -9391,6 +9801,11 @@ export interface components {
                  */
                 id: string;
                 input_price: components["schemas"]["Usd"] | null;
+                /** @description It serves all names that match, each at its catalog price. The prices here are the highest. */
+                is_pattern: boolean;
+                /** @description Kept after the model recovers. */
+                last_error: string | null;
+                last_error_at: components["schemas"]["Timestamp"] | null;
                 /**
                  * Format: int32
                  * @description Null: unknown.
@@ -9415,8 +9830,11 @@ export interface components {
             items: {
                 /** @description The agent's name. */
                 agent: string | null;
-                /** Format: uuid */
-                agent_id: string;
+                /**
+                 * Format: uuid
+                 * @description Null for the test of a model.
+                 */
+                agent_id: string | null;
                 /** Format: int32 */
                 attempt: number | null;
                 cost_usd: components["schemas"]["Usd"] | null;
@@ -9446,18 +9864,18 @@ export interface components {
                 reasoning_tokens: number | null;
                 /** Format: uuid */
                 replay_of: string | null;
-                /** @description An earlier attempt's stored response was returned, for free. */
+                /** @description An earlier call's stored response was returned, for free. */
                 replayed: boolean;
                 /** @description `chat`, `responses`, `messages` or `embeddings`. */
                 route: string;
                 /**
                  * Format: uuid
-                 * @description Of the model used.
+                 * @description Of the model used. Null if the model is unknown.
                  */
-                service_id: string;
+                service_id: string | null;
                 /**
                  * Format: int32
-                 * @description The provider's.
+                 * @description The provider's, or the gateway's for a refusal.
                  */
                 status_code: number | null;
                 streamed: boolean;
@@ -9966,6 +10384,43 @@ export interface components {
             next_cursor: string | null;
         };
         /** @description One page of a list. */
+        Page_ToolCall: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                /** Format: uuid */
+                agent_id: string | null;
+                /** Format: uuid */
+                approval_id: string | null;
+                /** @description JSON text. */
+                arguments: string | null;
+                /** Format: int32 */
+                attempt: number | null;
+                cost_usd: components["schemas"]["Usd"] | null;
+                created_at: components["schemas"]["Timestamp"];
+                effect: components["schemas"]["StepEffect"];
+                error: string | null;
+                finished_at: components["schemas"]["Timestamp"] | null;
+                /** Format: uuid */
+                id: string;
+                outcome: components["schemas"]["ToolCallOutcome"];
+                /** Format: uuid */
+                replay_of: string | null;
+                /** @description The tool did not run; the outcome is that of `replay_of`. */
+                replayed: boolean;
+                /** @description JSON text. From a tool server, it is MCP's `CallToolResult`. */
+                result: string | null;
+                /** @description Null for a function tool. */
+                server: string | null;
+                /** Format: uuid */
+                task_id: string | null;
+                tool: string;
+                /** @description The list cut `arguments` or `result` at 4,000 characters. */
+                truncated: boolean;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
         Page_Usage: {
             /** @description At most `limit`; fewer where they are large. */
             items: {
@@ -10132,6 +10587,19 @@ export interface components {
             status: components["schemas"]["TaskStatus"];
             until: components["schemas"]["Timestamp"] | null;
         };
+        /** @description A price that differed from the catalog's, per million tokens or per thousand searches. */
+        PriceChange: {
+            /** @description An admin set the old price, so it is kept. */
+            is_override: boolean;
+            model: string;
+            new_price: components["schemas"]["Usd"];
+            old_price: components["schemas"]["Usd"] | null;
+            unit: string;
+        };
+        /** @description The prices that differed from the catalog's. */
+        PriceChanges: {
+            items: components["schemas"]["PriceChange"][];
+        };
         /** @description A price correction. Omitted fields are unchanged. */
         PriceCorrection: {
             above_units?: components["schemas"]["Usd"] | null;
@@ -10142,6 +10610,13 @@ export interface components {
         /** @description When a price ends. */
         PriceEnd: {
             effective_to?: components["schemas"]["Timestamp"] | null;
+        };
+        /** @description A request to copy the catalog's prices to all models. */
+        PriceUpdate: {
+            /** @description Newer entries to load first, with the columns of `devart.model_catalog`. */
+            catalog?: unknown[] | null;
+            /** @description Only list the differences. */
+            dry_run?: boolean;
         };
         /** @description A refused or failed request (RFC 9457). */
         Problem: {
@@ -10321,6 +10796,17 @@ export interface components {
         Replay: {
             /** @description The old one when left out; at most 256 KiB. */
             payload?: unknown;
+        };
+        /** @description Where an attempt's model calls stopped being replayed. */
+        ReplayMiss: {
+            /** Format: int32 */
+            attempt: number;
+            /**
+             * Format: uuid
+             * @description The first model call that was paid again.
+             */
+            call_id: string;
+            explanation: string;
         };
         /** @description The end of a stop or pause. */
         Resumption: {
@@ -11337,6 +11823,114 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @description A tool of a tool server. */
+        Tool: {
+            action: components["schemas"]["ToolAction"];
+            description: string | null;
+            /** @description From the tool's annotations; `pure` means read-only. */
+            effect: components["schemas"]["StepEffect"];
+            name: string;
+            /** @description The pattern of the rule that applies. Without one, only read-only tools are allowed. */
+            rule: string | null;
+            server: string;
+        };
+        /**
+         * @description What the gateway does with a call of a tool.
+         * @enum {string}
+         */
+        ToolAction: "allow" | "ask" | "deny";
+        /** @description The record of a tool call. */
+        ToolCall: {
+            /** Format: uuid */
+            agent_id: string | null;
+            /** Format: uuid */
+            approval_id: string | null;
+            /** @description JSON text. */
+            arguments: string | null;
+            /** Format: int32 */
+            attempt: number | null;
+            cost_usd: components["schemas"]["Usd"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            effect: components["schemas"]["StepEffect"];
+            error: string | null;
+            finished_at: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            outcome: components["schemas"]["ToolCallOutcome"];
+            /** Format: uuid */
+            replay_of: string | null;
+            /** @description The tool did not run; the outcome is that of `replay_of`. */
+            replayed: boolean;
+            /** @description JSON text. From a tool server, it is MCP's `CallToolResult`. */
+            result: string | null;
+            /** @description Null for a function tool. */
+            server: string | null;
+            /** Format: uuid */
+            task_id: string | null;
+            tool: string;
+            /** @description The list cut `arguments` or `result` at 4,000 characters. */
+            truncated: boolean;
+        };
+        /** @description The result or error of a function tool. */
+        ToolCallEnd: {
+            /** @description Cut at 10,000 characters. */
+            error?: string | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description JSON text, at most 1 MiB. A replay returns it unchanged. */
+            result?: string | null;
+        };
+        /**
+         * @description How a tool call ended.
+         * @enum {string}
+         */
+        ToolCallOutcome: "running" | "succeeded" | "failed" | "unknown" | "waiting" | "rejected" | "refused";
+        /** @description Whether to run a tool. */
+        ToolCallPermit: {
+            /** Format: uuid */
+            approval_id: string | null;
+            /** Format: uuid */
+            call_id: string | null;
+            error: string | null;
+            result: string | null;
+            /**
+             * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
+             *     give `error` to the model. `busy`: repeat the request when the task's other steps have
+             *     finished. `waiting`: the task awaits approval, and the lease has ended.
+             */
+            verdict: string;
+        };
+        /** @description All tool servers, tools and rules. */
+        ToolCatalog: {
+            rules: components["schemas"]["ToolRule"][];
+            servers: components["schemas"]["ToolServer"][];
+            tools: components["schemas"]["Tool"][];
+        };
+        /** @description A rule for the tools that match a pattern. */
+        ToolRule: {
+            action: components["schemas"]["ToolAction"];
+            created_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            id: string;
+            pattern: string;
+        };
+        /** @description An MCP server behind the gateway. */
+        ToolServer: {
+            /**
+             * Format: uuid
+             * @description Also the id of its service, which has its price, budget and pause.
+             */
+            id: string;
+            /** @description Why the latest connection failed, if it did. */
+            last_error: string | null;
+            name: string;
+            /** @description Whether a later attempt gets stored results. */
+            replay: boolean;
+            /** @description When a gateway last tried to connect. */
+            reported_at: components["schemas"]["Timestamp"];
+            /** @description Its results are untrusted input. */
+            untrusted: boolean;
+        };
         /**
          * @description Whether a task's content is trusted or comes from untrusted input.
          * @enum {string}
@@ -11531,6 +12125,8 @@ export interface components {
             approval_id: string | null;
             /** @description What the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
+            /** @description The last five attempts that paid again for model calls of an earlier attempt. */
+            replay_misses: components["schemas"]["ReplayMiss"][];
             /** @description Since when (RFC 3339). */
             since: string | null;
             /** @description Since when no live agent could take it (RFC 3339). */
