@@ -5763,6 +5763,189 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0560_fewer_task_indexes.sql', '72c8e29a62ac34290552709dfb2ca26a7b09a68d536ef97deef458f706678161');
 commit;
 
+-- ---- sql/incremental/0600_model_prices.sql ----
+
+begin;
+-- Service tiers in the catalog, and which of a model's settings came from the catalog.
+
+set local role devart_owner;
+
+alter table devart.model_catalog add column service_tiers jsonb;
+comment on column devart.model_catalog.service_tiers is
+    'For each tier, such as flex, the factors of the input, output and cached input prices.';
+
+alter table devart.models
+    add column catalog_prices jsonb not null default '{}',
+    add column enforces_max_output boolean not null default false;
+comment on column devart.models.catalog_prices is
+    'US dollars per unit, as copied from the catalog. Any other price is an override.';
+comment on column devart.models.enforces_max_output is
+    'max_output_tokens was set by an admin, so every call is capped at it.';
+
+-- The catalog is still the one that existing models were added from.
+update devart.models m set enforces_max_output = true where m.max_output_tokens is not null;
+update devart.models m
+set enforces_max_output = m.enforces_max_output
+        and m.max_output_tokens is distinct from e.max_output_tokens,
+    catalog_prices = jsonb_strip_nulls(jsonb_build_object(
+        'input_token', e.input_price * 1e-6, 'output_token', e.output_price * 1e-6,
+        'cached_input_token', e.cached_input_price * 1e-6,
+        'cache_write_token', e.cache_write_price * 1e-6,
+        'cache_write_1h_token', e.cache_write_1h_price * 1e-6,
+        'web_search', e.web_search_price * 1e-3))
+from (
+    select distinct on (o.id) o.id, c.*
+    from devart.models o join devart.model_catalog c
+      on c.model in (
+            o.upstream, regexp_replace(o.upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
+     and (c.provider = o.provider or o.provider = 'azure' and c.provider in ('openai', 'anthropic'))
+    order by o.id, c.provider = o.provider desc, c.model = o.upstream desc, c.provider
+) e
+where e.id = m.id;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0600_model_prices.sql', '79eacfd9eb059523d3b320bb4e494595a6996f5e44cc7a27c79a5eac4990d91d');
+commit;
+
+-- ---- sql/incremental/0601_model_health.sql ----
+
+begin;
+-- Running gateways, and the health of models and providers.
+
+set local role devart_owner;
+
+create table devart.gateways (
+    id uuid primary key,
+    -- For each provider's name, its kind and has_key.
+    providers jsonb not null,
+    online_until timestamptz not null
+);
+comment on table devart.gateways is
+    'Gateway processes and the names of their providers. URLs and keys are never stored.';
+
+create table devart.model_health (
+    id uuid primary key
+        constraint model_health_id_fkey references devart.models (id) on delete cascade,
+    -- Null: no call has shown it yet.
+    is_working boolean,
+    last_error text,
+    last_error_at timestamptz,
+    test_requested_at timestamptz,
+    test_started_at timestamptz,
+    -- ok, error, call_id, cost_usd and duration_ms. Null until the test ends.
+    test_result jsonb
+);
+comment on table devart.model_health is
+    'Whether each model''s latest call worked, its last error, and its latest test.';
+
+create table devart_private.provider_failures (
+    provider text primary key,
+    -- Since the last success.
+    failures bigint not null default 1,
+    is_alerted boolean not null default false,
+    alerted_at timestamptz
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0601_model_health.sql', '55902e6ada5cd4b2c05848916dda0cb5c11453eaf4b6b8198bdebb91cab9f62c');
+commit;
+
+-- ---- sql/incremental/0602_more_model_calls.sql ----
+
+begin;
+-- Tests of models, refused calls, calls whose client timed out, and streams as they were sent.
+
+set local role devart_owner;
+
+alter table devart.model_calls
+    -- A test has no agent, and a call to an unknown model has no service.
+    alter column agent_id drop not null,
+    alter column service_id drop not null,
+    add column client_left boolean not null default false;
+comment on column devart.model_calls.client_left is
+    'A task''s client disconnected before the response ended. Its repeated request is replayed.';
+create index model_calls_client_left_idx on devart.model_calls (task_id) where client_left;
+
+-- Each agent's latest refused calls. An index on model_calls.outcome would slow down every call.
+create table devart_private.refused_calls (
+    call_id uuid primary key
+        constraint refused_calls_call_id_fkey references devart.model_calls (id) on delete cascade,
+    agent_id uuid
+);
+create index refused_calls_agent_idx on devart_private.refused_calls (agent_id, call_id);
+
+-- The provider's events, for a task's call.
+alter table devart_private.model_bodies add column stream text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0602_more_model_calls.sql', '316e21a318f895254769d963c80e8d8272520b94c896cd9feb038ae154d23330');
+commit;
+
+-- ---- sql/incremental/0620_tools.sql ----
+
+begin;
+-- Tool servers, the rules for their tools, and the record of tool calls.
+
+set local role devart_owner;
+
+create table devart.tool_servers (
+    id uuid primary key constraint tool_servers_id_fkey
+        references devart.service_registry (id) on delete cascade,
+    name text not null constraint tool_servers_name_key unique,
+    untrusted boolean not null default false,
+    replay boolean not null default true,
+    last_error text,
+    reported_at timestamptz not null default now()
+);
+
+create table devart.server_tools (
+    server_id uuid not null constraint server_tools_server_id_fkey
+        references devart.tool_servers (id) on delete cascade,
+    name text not null,
+    description text,
+    effect devart.step_effect not null,
+    primary key (server_id, name)
+);
+
+create table devart.tool_rules (
+    id uuid primary key default devart.uuid_v7(),
+    pattern text not null constraint tool_rules_pattern_key unique,
+    action text not null
+        constraint tool_rules_action_check check (action in ('allow', 'ask', 'deny')),
+    created_at timestamptz not null default now()
+);
+
+create table devart.tool_calls (
+    -- The id of the hold, for a call that was sent to a tool server.
+    id uuid primary key default devart.uuid_v7(),
+    -- Not foreign keys. tasks_after_delete_steps deletes the calls of a task.
+    task_id uuid,
+    attempt int constraint tool_calls_attempt_check check (attempt >= 0),
+    retry_count int constraint tool_calls_retry_count_check check (retry_count >= 0),
+    agent_id uuid,
+    server text,
+    tool text not null,
+    -- JSON as text, since jsonb reorders keys and refuses the null character.
+    arguments text,
+    result text,
+    error text,
+    digest uuid,
+    occurrence int constraint tool_calls_occurrence_check check (occurrence >= 1),
+    effect devart.step_effect not null,
+    outcome text not null constraint tool_calls_outcome_check check (outcome in (
+        'running', 'succeeded', 'failed', 'unknown', 'waiting', 'rejected', 'refused')),
+    replay_of uuid,
+    untrusted boolean not null default false,
+    abandoned boolean not null default false,
+    approval_id uuid,
+    cost_usd numeric(18, 6) constraint tool_calls_cost_usd_check check (cost_usd < 'Infinity'),
+    created_at timestamptz not null default clock_timestamp(),
+    finished_at timestamptz
+) with (fillfactor = 85);
+create index tool_calls_task_idx on devart.tool_calls (task_id, digest, occurrence)
+    where task_id is not null;
+create index tool_calls_without_task_idx on devart.tool_calls (id) where task_id is null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0620_tools.sql', '000c5af99df8cf2764f12938700437e696f00fff8e42c4444316430b44b973ab');
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -6083,7 +6266,8 @@ declare
     v_expires_at timestamptz := now() + interval '7 days';
 begin
     if devart_private.user_of(invite_user.email) is not null then
-        perform devart_private.refuse_argument('email', 'has an account already', '23505');
+        perform devart_private.refuse_argument(
+            'email', 'An account with this email address already exists.', '23505');
     end if;
     insert into devart_private.invitations (email, role, expires_at, invited_by)
     values (lower(invite_user.email), invite_user.app_role, v_expires_at, devart.my_user_id())
@@ -6130,7 +6314,8 @@ begin
     set role = set_user_role.app_role, invited_by = devart.my_user_id()
     where i.email = lower(set_user_role.email) and set_user_role.app_role is not null;
     if not found then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
 end
 $$;
@@ -6152,7 +6337,8 @@ begin
     get diagnostics v_withdrawn = row_count;
     delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
     if v_user_id is null and v_withdrawn = 0 then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
 end
 $$;
@@ -6190,7 +6376,8 @@ declare
     v_user_id uuid := devart_private.user_of(reset_password.email);
 begin
     if v_user_id is null then
-        perform devart_private.refuse_argument('email', 'has no account', 'P0002');
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
     end if;
     perform devart_private.replace_password(v_user_id, reset_password.encrypted_password);
 end
@@ -6472,7 +6659,7 @@ begin
         v_user_id, (current_setting('request.jwt.claims')::jsonb ->> 'session_id')::uuid
     ) = 'session_not_found' then
         perform devart_private.refuse_argument(
-            'session_id', 'names a session that has ended; sign in again', '28000');
+            'session_id', 'The session has ended. Sign in again.', '28000');
     end if;
 end
 $$;
@@ -7476,7 +7663,8 @@ begin
     returning s.* into v_setting;
     if not found then
         perform devart_private.refuse_argument(
-            'key', format('names a setting of an older version: %s', reset_setting.key), 'P0002');
+            'key',
+            format('The setting %s belongs to an older version.', reset_setting.key), 'P0002');
     end if;
     return v_setting;
 end
@@ -7490,7 +7678,8 @@ begin;
 -- Service accounts: who scripts are, and their keys. People make them and give their keys out; what
 -- one may change, devart.may_write decides (100_identity.sql).
 
--- Whether a key counts is asked at each call (pg_devart/src/caller/standing.rs), of what sessions
+-- Whether a key counts is asked at each call (pg_devart/src/caller/agent_status.rs), of what
+-- sessions
 -- keep in memory until it changes. Always: also for what replication brings.
 create or replace trigger service_account_keys_forget_cached after insert or update or delete
     on devart_private.service_account_keys
@@ -7524,7 +7713,7 @@ begin
     select a.* into v_account from devart.service_accounts a where a.id = p_account_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'account_id', format('names no service account: %s', p_account_id), 'P0002');
+            'account_id', format('No service account has the id %s.', p_account_id), 'P0002');
     end if;
     perform devart_private.require_role_of_account(v_account.role);
     return v_account;
@@ -7548,7 +7737,8 @@ begin
     perform devart_private.check_moment('expires_at', p_expires_at);
     if jsonb_array_length(devart_private.live_keys_of_account(p_account_id)) >= 2 then
         perform devart_private.refuse_argument(
-            'account_id', 'names an account with two live keys: revoke one first', '55000');
+            'account_id',
+            'The service account already has two active keys. Revoke one first.', '55000');
     end if;
     insert into devart_private.service_account_keys (
         key_id, account_id, key_sha256, issued_by, expires_at
@@ -7612,7 +7802,7 @@ begin
         perform devart_private.refuse_argument('role', 'must be given');
     elsif 'people' = any (v_scopes) then
         perform devart_private.refuse_argument(
-            'scopes', 'must not include people: that scope is for users, not service accounts');
+            'scopes', 'must not include `people`: that scope is for users, not service accounts');
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
             'scopes', 'must be empty for a viewer, which is a read-only role');
@@ -7652,7 +7842,7 @@ begin
       and k.revoked_at is null;
     if not found then
         perform devart_private.refuse_argument(
-            'key_id', 'names no live key of this account', 'P0002');
+            'key_id', 'The service account has no active key with this id.', 'P0002');
     end if;
 end
 $$;
@@ -7729,7 +7919,7 @@ begin
     perform devart_private.require_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
-            'user_id', 'names your own account: ask another admin to do this', '55000');
+            'user_id', 'You cannot do this to your own account. Ask another admin.', '55000');
     end if;
 end
 $$;
@@ -7750,7 +7940,7 @@ begin
     where a.id = p_user_id;
     if not found then
         perform devart_private.refuse_argument(
-            'user_id', 'names no user and no invitation', 'P0002');
+            'user_id', format('No user or invitation has the id %s.', p_user_id), 'P0002');
     end if;
     return v_email;
 end
@@ -7852,7 +8042,8 @@ begin
     if exists (select from auth.users u where u.id = set_user_role.user_id) then
         perform devart_private.give_role(set_user_role.user_id, set_user_role.role);
     elsif set_user_role.role is null then
-        perform devart_private.refuse_argument('role', 'must be given: or withdraw the invitation');
+        perform devart_private.refuse_argument(
+            'role', 'An invitation must have a role. To remove access, withdraw the invitation.');
     else
         perform devart_private.set_user_role(v_email, set_user_role.role);
     end if;
@@ -7928,7 +8119,7 @@ begin
     returning v.id into v_id;
     if (select count(*) from devart_private.saved_views v where v.user_id = v_person) > 100 then
         perform devart_private.refuse_argument(
-            'name', 'would be the 101st view: delete one first', '55000');
+            'name', 'You have reached the limit of 100 saved views. Delete one first.', '55000');
     end if;
     return v_id;
 end
@@ -8115,7 +8306,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
--- may act, its call says: pg_devart/src/caller/standing.rs.)
+-- may act, its call says: pg_devart/src/caller/agent_status.rs.)
 create or replace function devart_private.may_still_ask(p_principal text, p_role devart.app_role)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -8171,7 +8362,7 @@ begin
             @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
-            'task_id', 'names a task whose lease is lost', '55P03');
+            'task_id', 'The lease of the task has been lost.', '55P03');
     end if;
     perform devart_private.begin_work(
         (w ->> 'agent_id')::uuid, (w ->> 'service_id')::uuid, (w ->> 'run_id')::uuid,
@@ -8210,19 +8401,21 @@ commit;
 -- ---- sql/idempotent/140_arguments.sql ----
 
 begin;
--- How functions refuse an argument: the message begins with its name, for people, and DETAIL is a
--- JSON object that names it, {"field": "<name>"}, for programs. (Native functions:
+-- How functions refuse an argument: the message is for users, and DETAIL is a JSON object that
+-- names the argument, {"field": "<name>"}, for programs. (Native functions:
 -- pg_devart/src/error.rs.)
 
--- Raises "<p_field> <p_problem>". Errors: p_errcode. A function that runs with its caller's rights
--- may not come here and writes DETAIL itself, as create_task does.
+-- Raises "<p_field> <p_problem>", or p_problem alone if it starts with a capital letter.
+-- Errors: p_errcode. A function that runs with its caller's rights cannot call this one and writes
+-- DETAIL itself, as create_task does.
 create or replace function devart_private.refuse_argument(
     p_field text, p_problem text, p_errcode text default '22023'
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    raise exception '% %', p_field, p_problem
+    raise exception '%',
+        case when p_problem ~ '^[A-Z]' then p_problem else concat_ws(' ', p_field, p_problem) end
         using errcode = p_errcode, detail = jsonb_build_object('field', p_field)::text;
 end
 $$;
@@ -8260,7 +8453,7 @@ begin
     if array_ndims(p_list) > 1 or array_lower(p_list, 1) <> 1
        or exists (select from unnest(p_list) e where e is null) then
         perform devart_private.refuse_argument(
-            p_field, 'must be a list of one dimension, counted from 1, without nulls');
+            p_field, 'must be a one-dimensional array with a lower bound of 1 and no nulls');
     end if;
 end
 $$;
@@ -8886,10 +9079,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin();
     if num_nonnulls(p_topic, p_ids) <> 1 then
-        perform devart_private.refuse_argument(
-            'ids', 'or topic must be given, and only one of them');
+        perform devart_private.refuse_argument('ids', 'Specify exactly one of ids and topic.');
     elsif cardinality(p_ids) > 1000 then
-        perform devart_private.refuse_argument('ids', 'must be at most 1000');
+        perform devart_private.refuse_argument('ids', 'must contain at most 1000 ids');
     end if;
 end
 $$;
@@ -9226,7 +9418,7 @@ begin
     select t.* into v_before from devart.tasks t where t.id = trust_task.task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', trust_task.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', trust_task.task_id), 'P0002');
     end if;
     if v_before.trust = 'internal' then
         return v_before;
@@ -9277,7 +9469,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', acts_to_approve.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', acts_to_approve.task_id), 'P0002');
     end if;
     -- An agent may do in the name of one task what strangers wrote in another that it can read.
     select case when r.task_ids is null then 'internal' else 'external' end, r.repository
@@ -9349,7 +9541,7 @@ begin
        or exists (
            select from unnest(p_capabilities) c where char_length(c) not between 1 and 100) then
         perform devart_private.refuse_argument(
-            p_field, 'must be of 1 to 100 characters each, and of 2,000 bytes together');
+            p_field, 'must be 1 to 100 characters each and at most 2,000 bytes in total');
     end if;
     if not devart_private.is_api_caller() then
         return;
@@ -9574,13 +9766,13 @@ begin
     end if;
     if v_status is null then
         perform devart_private.refuse_argument(
-            'depends_on', format('names no task: %s', new.depends_on), '23503');
+            'depends_on', format('No task has the id %s.', new.depends_on), '23503');
     end if;
     perform from devart.tasks t where t.id = new.task_id for no key update;
     perform devart_private.refuse_circle(new.task_id, new.depends_on);
     if v_status in ('FAILED', 'CANCELLED') then
         perform devart_private.refuse_argument(
-            'depends_on', format('names a task that is %s', v_status));
+            'depends_on', format('A task cannot depend on a task that is %s.', v_status));
     end if;
     return new;
 end
@@ -10275,12 +10467,11 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     end if;
     if v_task.status <> all (p_states) then
         perform devart_private.refuse_argument(
-            'task_id', format('names a task that is %s and cannot be %s', v_task.status, p_verb),
-            '55000');
+            'task_id', format('The task is %s and cannot be %s.', v_task.status, p_verb), '55000');
     end if;
     return v_task;
 end
@@ -10348,9 +10539,10 @@ begin
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task that depends on task %s, which is CANCELLED: retry that first',
-            v_cancelled), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('The task depends on task %s, which is CANCELLED. Retry that task first.',
+                   v_cancelled), '55000');
     end if;
     update devart.tasks t
     set status = 'TODO', retry_count = 0, rescue_count = 0, run_at = null,
@@ -10457,7 +10649,7 @@ begin
           = coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     elsif v_task.request_digest is distinct from p_digest then
         perform devart_private.refuse_argument(
             'idempotency_key', 'was used for another task', '23505');
@@ -11309,7 +11501,7 @@ begin
             'action', 'must be cancel, retry, delete, pause or resume');
     elsif not coalesce(cardinality(change_tasks.task_ids) between 1 and 200, false)
        or array_position(array(select unnest(change_tasks.task_ids)), null) is not null then
-        perform devart_private.refuse_argument('task_ids', 'must be 1 to 200 ids');
+        perform devart_private.refuse_argument('task_ids', 'must contain 1 to 200 ids');
     end if;
     perform devart_private.check_length('reason', change_tasks.reason, 1000);
     perform devart_private.require_supervisor(
@@ -11365,7 +11557,7 @@ begin
           and coalesce(k.expires_at > now(), true)
     ) >= 2 then
         perform devart_private.refuse_argument(
-            'agent_id', 'names an agent with two live keys: revoke one first', '55000');
+            'agent_id', 'The agent already has two active keys. Revoke one first.', '55000');
     end if;
     insert into devart_private.agent_api_keys (key_id, agent_id, key_sha256, expires_at)
     values (v_key_id, p_agent_id, devart.hash_api_key(v_key), p_expires_at);
@@ -11427,7 +11619,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if not exists (select from devart.agents a where a.id = p_agent_id) then
         perform devart_private.refuse_argument(
-            'agent_id', format('names no agent: %s', p_agent_id), 'P0002');
+            'agent_id', format('No agent has the id %s.', p_agent_id), 'P0002');
     end if;
 end
 $$;
@@ -11458,7 +11650,7 @@ begin
       and k.revoked_at is null;
     if not found then
         perform devart_private.refuse_argument(
-            'key_id', 'names no live key of this agent', 'P0002');
+            'key_id', 'The agent has no active key with this id.', 'P0002');
     end if;
 end
 $$;
@@ -11534,7 +11726,7 @@ commit;
 -- ---- sql/idempotent/255_agents_may_act.sql ----
 
 begin;
--- Whether an agent may act is asked at each of its calls (pg_devart/src/caller/standing.rs), of
+-- Whether an agent may act is asked at each of its calls (pg_devart/src/caller/agent_status.rs), of
 -- what sessions keep in memory until one of these tables changes in what decides it.
 
 -- By row and on condition: heartbeats write the status, too, and change nothing here.
@@ -11710,7 +11902,7 @@ declare
     v_today date := (now() at time zone 'UTC')::date;
 begin
     if cardinality(agent_activity.agent_ids) > 1000 then
-        perform devart_private.refuse_argument('agent_ids', 'must be at most 1000');
+        perform devart_private.refuse_argument('agent_ids', 'must contain at most 1000 ids');
     elsif not devart_private.sees_all() then
         return;
     end if;
@@ -11933,7 +12125,7 @@ begin
         when 'task' then exists (select from devart.tasks t where t.id = p_id)
     end) then
         perform devart_private.refuse_argument(
-            'id', format('names no %s: %s', p_scope, p_id), 'P0002');
+            'id', format('No %s has the id %s.', p_scope, p_id), 'P0002');
     end if;
 end
 $$;
@@ -12113,10 +12305,8 @@ begin
     if found then
         perform devart_private.refuse_argument(
             'lease_token',
-            format('belongs to a task whose step %s is still running: finish it before '
-                'the task waits',
-                   v_key),
-            '55000');
+            format('The task cannot wait while step %s is still running. Finish the step first.',
+                   v_key), '55000');
     end if;
 end
 $$;
@@ -12196,10 +12386,11 @@ begin
     perform devart_private.refuse_running_step(p_task_id);
     select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
-        perform devart_private.refuse_argument('lease_token', format(
-            'belongs to an agent that already has %s waiting tasks, which is the limit (the '
-            'setting max_tasks_waiting_per_agent)',
-            devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
+        perform devart_private.refuse_argument(
+            'lease_token',
+            format('The agent has reached its limit of %s waiting tasks (the setting '
+                   'max_tasks_waiting_per_agent).',
+                   devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
     end if;
     -- Before the status: it is refused without anything to wait for.
     insert into devart.task_waits (
@@ -12311,6 +12502,7 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     delete from devart.task_steps s where s.task_id = old.id;
     delete from devart.task_logs l where l.task_id = old.id;
+    delete from devart.tool_calls c where c.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
@@ -12483,7 +12675,8 @@ begin
     end if;
     perform devart_private.check_length('name', p_name, 100);
     if p_key is null or char_length(p_key) > 200 then
-        perform devart_private.refuse_argument('key', 'must be given, of at most 200 characters');
+        perform devart_private.refuse_argument(
+            'key', 'is required and must be at most 200 characters long');
     end if;
     perform devart_private.check_json(p_payload, p_payload_name, 262144);
 end
@@ -13202,6 +13395,9 @@ set search_path = pg_catalog, pg_temp as $$
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
+            when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
+            when a.detail ? 'tool' then format(
+                'Waiting for approval to call the tool %s.', a.detail ->> 'tool')
             when a.subject = 'step' then format(
                 'Waiting for approval of step %s: %s', a.detail ->> 'step',
                 a.detail ->> 'question')
@@ -13298,7 +13494,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = why.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', why.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', why.task_id), 'P0002');
     end if;
     v_why := case v_task.status
         when 'TODO' then devart_private.why_todo(v_task)
@@ -13314,6 +13510,10 @@ begin
         v_why := v_why || jsonb_build_object(
             'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
             'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
+    end if;
+    if v_task.attempt > 1 then
+        v_why := v_why
+            || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
     end if;
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
@@ -13709,7 +13909,7 @@ begin
     if p_time_zone is distinct from 'UTC'
        and not exists (select from pg_timezone_names z where z.name = p_time_zone) then
         perform devart_private.refuse_argument(
-            'time_zone', format('names no time zone: %s', left(p_time_zone, 100)));
+            'time_zone', format('is not a known time zone: %s', left(p_time_zone, 100)));
     end if;
 end
 $$;
@@ -14555,6 +14755,7 @@ begin
            h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.lose_model_calls(p_ids);
+    perform devart_private.lose_tool_calls(p_ids);
     perform devart_private.tell_of_windows(array(
         select distinct u from devart.holds h, unnest(h.window_id || h.budget_window_ids) u
         where h.id = any (p_ids) and h.amount_usd > 0), p_ids);
@@ -15212,7 +15413,8 @@ begin
     where s.id = set_service_price.service_id for key share;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', set_service_price.service_id), 'P0002');
+            'service_id',
+            format('No service has the id %s.', set_service_price.service_id), 'P0002');
     end if;
     if exists (
         select from devart.service_prices p
@@ -15252,7 +15454,7 @@ begin
     select p.* into v_price from devart.service_prices p where p.id = p_price_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'price_id', format('names no price: %s', p_price_id), 'P0002');
+            'price_id', format('No price has the id %s.', p_price_id), 'P0002');
     end if;
     return v_price;
 end
@@ -15277,7 +15479,7 @@ begin
     v_price := devart_private.price_to_change(end_service_price.price_id);
     if v_price.effective_to < v_to then
         perform devart_private.refuse_argument(
-            'effective_to', 'must not be later than the end that the price has');
+            'effective_to', 'must not be later than the current end of the price');
     end if;
     if v_to > v_price.effective_from then
         update devart.service_prices p set effective_to = v_to
@@ -15332,7 +15534,8 @@ begin
           and p.effective_from < v_old.effective_from and p.effective_from >= v_from
     ) then
         perform devart_private.refuse_argument(
-            'effective_from', 'must be after the price before it and before its own end');
+            'effective_from',
+            'must be after the start of the previous price and before the end of this one');
     end if;
     update devart.service_prices p set effective_to = v_from
     where p.service_id = v_old.service_id and p.unit = v_old.unit
@@ -15511,7 +15714,7 @@ begin
     where s.id = p_service_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', p_service_id), 'P0002');
+            'service_id', format('No service has the id %s.', p_service_id), 'P0002');
     end if;
     return v_service;
 end
@@ -15721,12 +15924,13 @@ begin
     select c.* into v_charge from devart.charges c where c.id = p_charge_id;
     if not found then
         perform devart_private.refuse_argument(
-            'charge_id', format('names no charge: %s', p_charge_id), 'P0002');
+            'charge_id', format('No charge has the id %s.', p_charge_id), 'P0002');
     end if;
     if v_charge.kind not in ('settle', 'overage') then
         perform devart_private.refuse_argument(
             'charge_id',
-            format('names a row of kind %s, not one of what was spent', v_charge.kind), '55000');
+            format('The ledger entry is of kind %s and does not record spending.',
+                   v_charge.kind), '55000');
     end if;
     perform h.id from devart.holds h where h.id = v_charge.hold_id for no key update;
     return v_charge;
@@ -15977,8 +16181,9 @@ begin
     return devart_private.request_approval(
         'budget', p_task_id, devart_private.budget_digest(v_wait), p_agent_id,
         devart_private.budget_question_ends(v_wait.scope_id),
-        p_detail => p_verdict - 'usage' || jsonb_strip_nulls(jsonb_build_object(
-            'needed_usd', v_wait.needed_usd, 'call_usd', v_wait.call_usd)));
+        p_detail => p_verdict - 'usage' - 'headroom_usd' || jsonb_strip_nulls(jsonb_build_object(
+            'needed_usd', v_wait.needed_usd + coalesce((p_verdict ->> 'headroom_usd')::numeric, 0),
+            'call_usd', v_wait.call_usd)));
 end
 $$;
 
@@ -16667,7 +16872,7 @@ begin
     select s.* into v_service from devart.service_registry s where s.id = p_service_id;
     if not found then
         perform devart_private.refuse_argument(
-            'service_id', format('names no service: %s', p_service_id), 'P0002');
+            'service_id', format('No service has the id %s.', p_service_id), 'P0002');
     end if;
     return v_service;
 end
@@ -16688,7 +16893,7 @@ begin
     perform devart_private.require_supervisor('money');
     if num_nonnulls(increase_budget.amount_usd, increase_budget.budget_usd) <> 1 then
         perform devart_private.refuse_argument(
-            'amount_usd', 'or budget_usd must be given, and only one of them');
+            'amount_usd', 'Specify exactly one of amount_usd and budget_usd.');
     end if;
     perform devart_private.check_amount('amount_usd', increase_budget.amount_usd, 1e12);
     perform devart_private.check_amount('budget_usd', increase_budget.budget_usd, 1e21);
@@ -16698,7 +16903,7 @@ begin
     v_service := devart_private.service_to_change(increase_budget.service_id);
     if v_service.budget_usd is null then
         perform devart_private.refuse_argument(
-            'service_id', 'names a service without a limit', '55000');
+            'service_id', 'The service has no budget to increase.', '55000');
     end if;
     if increase_budget.budget_usd < v_service.budget_usd then
         perform devart_private.refuse_argument(
@@ -16778,7 +16983,7 @@ begin
     select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b;
     if not found then
         perform devart_private.refuse_argument(
-            'budget_id', format('names no budget: %s', p_budget_id), 'P0002');
+            'budget_id', format('No budget has the id %s.', p_budget_id), 'P0002');
     end if;
     return v_budget;
 end
@@ -17065,34 +17270,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/380_models.sql ----
+-- ---- sql/idempotent/379_model_prices.sql ----
 
 begin;
--- Models: services with a provider and an upstream name, which the gateway can call.
-
-create or replace trigger models_audit after insert or update or delete on devart.models
-    for each row execute function devart_private.audit();
-
--- Prices are US dollars per million tokens.
-create or replace view devart.model_status with (security_invoker = true) as
-select
-    m.id, s.name, m.provider, m.upstream, m.max_output_tokens, s.status, s.budget_usd, s.period,
-    s.spent_usd, s.held_usd, f.name as fallback, p.input_price, p.output_price,
-    p.cached_input_price, p.cache_write_price, m.created_at
-from devart.models m
-join devart.service_registry s on s.id = m.id
-left join devart.service_registry f on f.id = s.substitute_service_id
-cross join lateral (
-    select
-        max(n.price) filter (where n.unit = 'input_token') as input_price,
-        max(n.price) filter (where n.unit = 'output_token') as output_price,
-        max(n.price) filter (where n.unit = 'cached_input_token') as cached_input_price,
-        max(n.price) filter (where n.unit = 'cache_write_token') as cache_write_price
-    from (
-        select c.unit, trim_scale(c.usd_per_unit * 1e6) as price from devart.service_prices c
-        where c.service_id = m.id and c.effective_from <= clock_timestamp()
-          and coalesce(c.effective_to > clock_timestamp(), true)) n
-) p;
+-- Prices of models: finding them in the catalog, copying them, and keeping them up to date.
 
 -- The catalog's entry for a model, also under its name without a date or -latest. Without a
 -- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
@@ -17108,6 +17289,74 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
+-- Whether a name matches a pattern, in which * stands for any text.
+create or replace function devart_private.matches_model_pattern(p_name text, p_pattern text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_name like
+        replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
+        escape '!'
+$$;
+
+-- The entries that catalog_entry can return for the names that match a pattern.
+create or replace function devart_private.catalog_matches(p_provider text, p_pattern text)
+returns setof devart.model_catalog language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select distinct on (c.model) c.* from devart.model_catalog c
+    where (c.provider = p_provider
+           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
+      and devart_private.matches_model_pattern(c.model, p_pattern)
+    order by c.model, c.provider = p_provider desc
+$$;
+
+-- What a model copies from the catalog. A pattern gets the highest prices of its matches; its calls
+-- are priced one by one (model_call_prices).
+create or replace function devart_private.catalog_defaults(p_provider text, p_upstream text)
+returns devart.model_catalog language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_entry devart.model_catalog;
+begin
+    if strpos(p_upstream, '*') = 0 then
+        return devart_private.catalog_entry(p_provider, p_upstream);
+    end if;
+    select case when count(distinct c.provider) = 1 then min(c.provider) end, max(c.input_price),
+        max(c.output_price)
+    into v_entry.provider, v_entry.input_price, v_entry.output_price
+    from devart_private.catalog_matches(p_provider, p_upstream) c;
+    return v_entry;
+end
+$$;
+
+-- An entry's prices in US dollars per unit, null where it has none. quoted_per: how many units a
+-- list price is quoted for.
+create or replace function devart_private.listed_prices(p_entry devart.model_catalog)
+returns table (
+    place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
+)
+language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select u.place, u.unit, round(u.listed * 1e-6, 12),
+        case when u.tier > u.listed then p_entry.tier_tokens end,
+        case when u.tier > u.listed then round(u.tier * 1e-6, 12) end,
+        case u.unit when 'web_search' then 1e3 else 1e6 end
+    from unnest(
+        array['input_token', 'output_token', 'cached_input_token', 'cache_write_token',
+              'cache_write_1h_token', 'web_search'],
+        array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
+              p_entry.cache_write_price, p_entry.cache_write_1h_price,
+              p_entry.web_search_price * 1000],
+        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
+$$;
+
+create or replace function devart_private.current_prices(p_service_id uuid)
+returns setof devart.service_prices language sql
+set search_path = pg_catalog, pg_temp as $$
+    select p.* from devart.service_prices p
+    where p.service_id = p_service_id and p.effective_from <= clock_timestamp()
+      and coalesce(p.effective_to > clock_timestamp(), true)
+$$;
+
 -- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
 -- and, if p_reset, the catalog's for the rest, in place of all that it had.
 create or replace function devart_private.set_model_prices(
@@ -17117,32 +17366,186 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_price record;
+    v_copied jsonb := (select m.catalog_prices from devart.models m where m.id = p_id);
 begin
-    for v_price in
-        select * from unnest(
-            array['input_token', 'output_token', 'cached_input_token', 'cache_write_token',
-                  'cache_write_1h_token', 'web_search'],
-            p_given,
-            array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
-                  p_entry.cache_write_price, p_entry.cache_write_1h_price,
-                  p_entry.web_search_price * 1000],
-            p_entry.tier_prices) as u (unit, given, listed, tier)
-    loop
-        if v_price.given is not null then
-            perform devart.set_service_price(p_id, v_price.unit, v_price.given * 1e-6);
-        elsif p_reset and v_price.tier > v_price.listed then
+    for v_price in select * from devart_private.listed_prices(p_entry) loop
+        continue when p_given[v_price.place] is null and not p_reset;
+        v_copied := v_copied - v_price.unit;
+        if p_given[v_price.place] is not null then
+            perform devart.set_service_price(p_id, v_price.unit, p_given[v_price.place] * 1e-6);
+        elsif v_price.usd is not null then
             perform devart.set_service_price(
-                p_id, v_price.unit, v_price.listed * 1e-6, null, p_entry.tier_tokens,
-                v_price.tier * 1e-6);
-        elsif p_reset and v_price.listed is not null then
-            perform devart.set_service_price(p_id, v_price.unit, v_price.listed * 1e-6);
-        elsif p_reset then
+                p_id, v_price.unit, v_price.usd, null, v_price.above_units, v_price.usd_above);
+            v_copied := v_copied || jsonb_build_object(v_price.unit, v_price.usd);
+        else
             perform devart.end_service_price(p.id) from devart.service_prices p
             where p.service_id = p_id and p.unit = v_price.unit and p.effective_to is null;
         end if;
     end loop;
+    update devart.models m set catalog_prices = v_copied
+    where m.id = p_id and m.catalog_prices <> v_copied;
 end
 $$;
+
+-- The prices of models that differ from the catalog's. is_override: an admin has set, ended or
+-- scheduled the price.
+create or replace function devart_private.model_price_differences()
+returns table (
+    model_id uuid, model text, unit text, old_usd numeric, usd numeric, above_units numeric,
+    usd_above numeric, quoted_per numeric, is_override boolean
+)
+language sql
+set search_path = pg_catalog, pg_temp as $$
+    select m.id, s.name::text, l.unit, p.usd_per_unit, l.usd, l.above_units, l.usd_above,
+        l.quoted_per,
+        p.usd_per_unit is distinct from (m.catalog_prices ->> l.unit)::numeric or exists (
+            select from devart.service_prices f
+            where f.service_id = m.id and f.unit = l.unit and f.effective_from > clock_timestamp())
+    from devart.models m
+    join devart.service_registry s on s.id = m.id
+    cross join devart_private.listed_prices(
+        devart_private.catalog_defaults(m.provider, m.upstream)) l
+    left join devart_private.current_prices(m.id) p on p.unit = l.unit
+    where l.usd is not null and (p.usd_per_unit, p.above_units, p.usd_per_unit_above)
+        is distinct from (l.usd, l.above_units, l.usd_above)
+    order by m.id, l.place
+$$;
+
+-- Adds entries to the catalog, or replaces them. Errors: 22023.
+create or replace function devart_private.load_model_catalog(p_entries jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_json jsonb;
+    v_entry devart.model_catalog;
+begin
+    if jsonb_typeof(p_entries) <> 'array' then
+        perform devart_private.refuse_argument('catalog', 'must be an array of catalog entries');
+    end if;
+    begin
+        for v_json in select jsonb_array_elements(p_entries) loop
+            v_entry := jsonb_populate_record(null::devart.model_catalog, v_json);
+            v_entry.as_of := least(v_entry.as_of, current_date);
+            perform devart_private.check_length('provider', v_entry.provider, 64);
+            perform devart_private.check_length('model', v_entry.model, 200);
+            perform devart_private.check_price(l.usd, l.above_units, l.usd_above)
+            from devart_private.listed_prices(v_entry) l where l.usd is not null;
+            if not to_jsonb(v_entry) ?& array(select jsonb_object_keys(v_json)) then
+                raise exception 'its members must be columns of devart.model_catalog'
+                    using errcode = '22023';
+            elsif v_entry.max_output_tokens < 1 or not isfinite(v_entry.as_of) or exists (
+                select from jsonb_each(v_entry.service_tiers) t, generate_series(0, 2) n
+                where ((t.value -> n)::numeric between 0.01 and 100) is not true
+            ) then
+                raise exception 'max_output_tokens, as_of or service_tiers is out of range'
+                    using errcode = '22023';
+            end if;
+            delete from devart.model_catalog c
+            where c.provider = v_entry.provider and c.model = v_entry.model;
+            insert into devart.model_catalog select (v_entry).*;
+        end loop;
+    exception when data_exception or not_null_violation or check_violation then
+        perform devart_private.refuse_argument('catalog', format(
+            'has an invalid entry for the model "%s": %s', left(v_json ->> 'model', 200),
+            left(sqlerrm, 200)));
+    end;
+end
+$$;
+
+-- Copies the catalog's prices and output limits to all models, except where an admin has overridden
+-- them. `catalog`: newer entries to load first, as objects with the columns of
+-- devart.model_catalog. Returns the prices that differed, per million tokens or thousand searches.
+-- Errors: 22023 an invalid catalog, 42501 not an admin.
+create or replace function devart.update_model_prices(
+    catalog jsonb default null, dry_run boolean default false
+)
+returns table (model text, unit text, old_price numeric, new_price numeric, is_override boolean)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_price record;
+begin
+    perform devart_private.require_admin('money');
+    perform devart_private.load_model_catalog(coalesce(update_model_prices.catalog, '[]'));
+    for v_price in select * from devart_private.model_price_differences() loop
+        return query select v_price.model, v_price.unit,
+            trim_scale(v_price.old_usd * v_price.quoted_per),
+            trim_scale(v_price.usd * v_price.quoted_per), v_price.is_override;
+        continue when v_price.is_override;
+        perform devart.set_service_price(
+            v_price.model_id, v_price.unit, v_price.usd, null, v_price.above_units,
+            v_price.usd_above);
+        update devart.models m
+        set catalog_prices = m.catalog_prices || jsonb_build_object(v_price.unit, v_price.usd)
+        where m.id = v_price.model_id;
+    end loop;
+    update devart.models m set max_output_tokens = e.max_output_tokens
+    from devart.models o, devart_private.catalog_entry(o.provider, o.upstream) e
+    where o.id = m.id and not m.enforces_max_output
+      and e.max_output_tokens <> coalesce(m.max_output_tokens, 0);
+    if update_model_prices.dry_run then
+        raise sqlstate 'DVDRY';
+    end if;
+exception when sqlstate 'DVDRY' then
+    -- The changes are rolled back, and the rows are still returned.
+    return;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/380_models.sql ----
+
+begin;
+-- Models: services with a provider and an upstream name, which the gateway can call.
+
+create or replace trigger models_audit after insert or update or delete on devart.models
+    for each row execute function devart_private.audit();
+
+-- Prices are US dollars per million tokens.
+create or replace view devart.model_status with (security_invoker = true) as
+select
+    m.id, s.name, m.provider, m.upstream, m.max_output_tokens, s.status, s.budget_usd, s.period,
+    s.spent_usd, s.held_usd, f.name as fallback, p.input_price, p.output_price,
+    p.cached_input_price, p.cache_write_price, m.created_at,
+    strpos(m.upstream, '*') > 0 as is_pattern,
+    case
+        when not g.is_online then 'no_gateway'
+        when m.provider <> all (g.providers) then 'no_provider'
+        when h.is_working then 'ok'
+        when not h.is_working then 'failing'
+        else 'untested'
+    end as health,
+    case when g.is_online and m.provider <> all (g.providers) then format(
+        'The gateway has no provider named %s (it has: %s). Correct the name, or set %s and '
+        'restart the gateway.',
+        m.provider, coalesce(nullif(array_to_string(g.providers, ', '), ''), 'none'),
+        case when m.provider in ('openai', 'anthropic') then upper(m.provider) || '_API_KEY'
+            else 'GATEWAY_PROVIDER_' || upper(m.provider) || '_URL' end)
+        else h.last_error
+    end as last_error,
+    case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
+        as last_error_at
+from devart.models m
+join devart.service_registry s on s.id = m.id
+left join devart.service_registry f on f.id = s.substitute_service_id
+left join devart.model_health h on h.id = m.id
+cross join (
+    select count(*) > 0 as is_online, array_remove(array_agg(distinct k.name), null) as providers
+    from devart.gateways w left join jsonb_object_keys(w.providers) as k (name) on true
+    where w.online_until > now()
+) g
+cross join lateral (
+    select
+        max(n.price) filter (where n.unit = 'input_token') as input_price,
+        max(n.price) filter (where n.unit = 'output_token') as output_price,
+        max(n.price) filter (where n.unit = 'cached_input_token') as cached_input_price,
+        max(n.price) filter (where n.unit = 'cache_write_token') as cache_write_price
+    from (
+        select c.unit, trim_scale(c.usd_per_unit * 1e6) as price from devart.service_prices c
+        where c.service_id = m.id and c.effective_from <= clock_timestamp()
+          and coalesce(c.effective_to > clock_timestamp(), true)) n
+) p;
 
 -- Errors: 22023 a price is negative, too small to store, or a million dollars or more.
 create or replace function devart_private.check_model_prices(p_prices numeric[])
@@ -17173,7 +17576,7 @@ declare
 begin
     if v_id is null and p_name is not null then
         perform devart_private.refuse_argument(
-            'fallback', format('names no model: %s. Add that model first', left(p_name, 200)),
+            'fallback', format('%s is not a model. Add that model first', left(p_name, 200)),
             'P0002');
     end if;
     return v_id;
@@ -17184,7 +17587,8 @@ $$;
 -- gateway for `name`; it calls `upstream` (default: the name) at `provider`. Prices are US dollars
 -- per million tokens. Provider, prices and max_output_tokens default to devart.model_catalog.
 -- budget_usd resets each `period` (default: never). `fallback` names the model that is called when
--- this one is over budget or its provider fails.
+-- this one is over budget or its provider fails. A name with * is a pattern, which serves every
+-- matching model of the catalog at that model's prices.
 -- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
 -- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
 create or replace function devart.add_model(
@@ -17210,7 +17614,7 @@ declare
 begin
     perform devart_private.require_admin('money');
     if add_model.name is null then
-        perform devart_private.refuse_argument('name', 'must be given');
+        perform devart_private.refuse_argument('name', 'is required');
     end if;
     perform devart_private.check_length('name', add_model.name, 200);
     perform devart_private.check_length('upstream', add_model.upstream, 200);
@@ -17231,11 +17635,16 @@ begin
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
-    v_entry := devart_private.catalog_entry(v_provider, v_upstream);
+    if strpos(v_upstream, '*') > 0 and v_upstream not in (add_model.name, coalesce(
+        v_old.upstream, '')) then
+        perform devart_private.refuse_argument(
+            'upstream', 'cannot be a pattern. Use the pattern as the name of the model');
+    end if;
+    v_entry := devart_private.catalog_defaults(v_provider, v_upstream);
     v_provider := coalesce(v_provider, v_entry.provider);
     if v_provider is null then
         perform devart_private.refuse_argument('provider', format(
-            'must be given: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
+            'is required: the catalog has no OpenAI or Anthropic model %s. Run: devart model add '
             '%s --provider PROVIDER --input-price USD --output-price USD',
             v_upstream, add_model.name));
     end if;
@@ -17248,22 +17657,25 @@ begin
     if v_changes <> '{}' then
         perform devart.update_service(v_id, v_changes);
     end if;
-    insert into devart.models as m (id, provider, upstream, max_output_tokens)
+    insert into devart.models as m (id, provider, upstream, max_output_tokens, enforces_max_output)
     values (v_id, v_provider, v_upstream, coalesce(
         add_model.max_output_tokens,
-        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end))
+        case when v_is_new then v_entry.max_output_tokens else v_old.max_output_tokens end),
+        add_model.max_output_tokens is not null or not v_is_new and v_old.enforces_max_output)
     on conflict (id) do update
         set provider = excluded.provider, upstream = excluded.upstream,
-            max_output_tokens = excluded.max_output_tokens;
+            max_output_tokens = excluded.max_output_tokens,
+            enforces_max_output = excluded.enforces_max_output;
+    delete from devart.model_health h where h.id = v_id and v_is_new;
     perform devart_private.set_model_prices(v_id, v_given, v_entry, v_is_new);
     if not devart_private.has_prices(v_id, '{"input_token": 1, "output_token": 1}') then
         perform devart_private.refuse_argument('input_price', format(
-            'and output_price must be given: the catalog has no price for %s at %s. Run: devart '
+            'and output_price are required: the catalog has no price for %s at %s. Run: devart '
             'model add %s --provider %2$s --upstream %1$s --input-price USD --output-price USD '
             '(dollars per million tokens; 0 for a local model)%4$s',
             v_upstream, v_provider, add_model.name,
             '. Or did you mean --provider '
-                || (devart_private.catalog_entry(null, v_upstream)).provider || '?'));
+                || (devart_private.catalog_defaults(null, v_upstream)).provider || '?'));
     end if;
     return v_id;
 end
@@ -17285,7 +17697,7 @@ begin
     delete from devart.models m where m.id = remove_model.model_id;
     if not found then
         perform devart_private.refuse_argument(
-            'model_id', format('names no model: %s', remove_model.model_id), 'P0002');
+            'model_id', format('%s is not the id of a model', remove_model.model_id), 'P0002');
     end if;
     perform devart.update_service(u.id, '{"substitute_service_id": null}')
     from unnest(v_served) as u (id);
@@ -17301,1464 +17713,1622 @@ begin;
 -- The price catalog. Generated by services/gateway/catalog/generate.py: do not edit.
 --
 -- Prices: genai-prices 0.4.0, https://github.com/pydantic/genai-prices, MIT license,
--- copyright Pydantic Services Inc. Maximum output lengths: LiteLLM 1.114.1,
+-- copyright Pydantic Services Inc. Output lengths and service tiers: LiteLLM 1.114.1,
 -- https://github.com/BerriAI/litellm, MIT license, copyright Berri AI.
 
-delete from devart.model_catalog where true;
+-- Newer entries, which update_model_prices has loaded, stay.
+delete from devart.model_catalog where as_of <= '2026-12-27';
 insert into devart.model_catalog (
     provider, model, max_output_tokens, input_price, output_price, cached_input_price,
-    cache_write_price, cache_write_1h_price, web_search_price, tier_tokens, tier_prices, as_of
+    cache_write_price, cache_write_1h_price, web_search_price, tier_tokens, tier_prices,
+    service_tiers, as_of
 )
 select v.provider, v.model, v.most, v.p1, v.p2, v.p3, v.p4, v.p5, v.search, v.tier,
-    v.tier_prices::numeric[], '2026-12-26'
+    v.tier_prices::numeric[], v.service_tiers::jsonb, '2026-12-27'
 from (values
-('anthropic','claude-2',null,8,24,null,null,null,null,null,null),
-('anthropic','claude-3-5-haiku-latest',null,0.8,4,0.08,1,1.6,10,null,null),
-('anthropic','claude-3-5-sonnet',null,3,15,0.3,3.75,6,10,null,null),
-('anthropic','claude-3-7-sonnet-latest',null,3,15,0.3,3.75,6,10,null,null),
-('anthropic','claude-3-haiku',null,0.25,1.25,0.03,0.3,0.5,null,null,null),
-('anthropic','claude-3-opus-latest',null,15,75,1.5,18.75,30,null,null,null),
-('anthropic','claude-3-sonnet',null,3,15,0.3,3.75,6,null,null,null),
-('anthropic','claude-fable-5',128000,10,50,1,12.5,20,10,null,null),
-('anthropic','claude-fable-5-1',128000,10,50,0.25,12.5,20,10,null,null),
-('anthropic','claude-fable-5-2',128000,8,40,0.2,10,16,10,null,null),
-('anthropic','claude-haiku-4-5',64000,1,5,0.1,1.25,2,10,null,null),
-('anthropic','claude-haiku-5-5',128000,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
-('anthropic','claude-mythos-5-2',128000,8,40,0.2,10,16,10,null,null),
-('anthropic','claude-opus-4-0',null,15,75,1.5,18.75,30,10,null,null),
-('anthropic','claude-opus-4-1',null,15,75,1.5,18.75,30,10,null,null),
-('anthropic','claude-opus-4-5',64000,5,25,0.5,6.25,10,10,null,null),
-('anthropic','claude-opus-4-6',128000,5,25,0.5,6.25,10,10,null,null),
-('anthropic','claude-opus-4-7',128000,5,25,0.5,6.25,10,10,null,null),
-('anthropic','claude-opus-4-8',128000,5,25,0.5,6.25,10,10,null,null),
-('anthropic','claude-opus-5',128000,5,25,0.5,6.25,10,10,null,null),
-('anthropic','claude-opus-5-5',128000,4,20,0.2,5,8,10,null,null),
-('anthropic','claude-sonnet-4-0',null,3,15,0.3,3.75,6,10,null,null),
-('anthropic','claude-sonnet-4-5',64000,3,15,0.3,3.75,6,10,200000,'{6,22.5,0.6,7.5,12}'),
-('anthropic','claude-sonnet-4-6',128000,3,15,0.3,3.75,6,10,null,null),
-('anthropic','claude-sonnet-5',128000,2,10,0.2,2.5,4,10,null,null),
-('anthropic','claude-sonnet-5-5',128000,2,10,0.1,2.5,4,10,null,null),
-('anthropic','claude-v1',null,8,24,null,null,null,null,null,null),
-('azure','ada',null,0.1,0,null,null,null,null,null,null),
-('azure','babbage',null,0.4,0,null,null,null,null,null,null),
-('azure','curie',null,2,0,null,null,null,null,null,null),
-('azure','davinci',null,2,0,null,null,null,null,null,null),
-('azure','microsoft-decision-1',null,0.042,0,null,null,null,null,null,null),
-('azure','microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null),
-('azure','o1',100000,15,60,7.5,null,null,null,null,null),
-('azure','o1-mini',65536,1.1,4.4,0.55,null,null,null,null,null),
-('azure','o1-preview',null,15,60,7.5,null,null,null,null,null),
-('azure','o3-2025-04-16',100000,2,8,0.5,null,null,null,null,null),
-('azure','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null),
-('azure','o4-mini',100000,1.1,4.4,0.275,null,null,null,null,null),
-('azure','phi-3-medium-128k-instruct',null,0.17,0.68,null,null,null,null,null,null),
-('azure','phi-3-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null),
-('azure','phi-3.5-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null),
-('azure','phi-4',null,0.125,0.5,null,null,null,null,null,null),
-('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null),
-('azure','phi-4-multimodal-instruct',null,0.08,0.32,null,null,null,null,null,null),
-('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null),
-('azure','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null),
-('azure','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null),
-('azure','wizardlm-2-8x22b',null,0.48,0.48,null,null,null,null,null,null),
-('cerebras','gemma-4-31b',40960,0.99,1.49,null,null,null,null,null,null),
-('cerebras','gpt-oss-120b',32768,0.35,0.75,null,null,null,null,null,null),
-('cerebras','llama-3.3-70b',128000,0.85,1.2,null,null,null,null,null,null),
-('cerebras','llama3.1-8b',128000,0.1,0.1,null,null,null,null,null,null),
-('cerebras','qwen-3-32b',128000,0.4,0.8,null,null,null,null,null,null),
-('cerebras','qwen-3.8-27b',32768,0.99,1.49,null,null,null,null,null,null),
-('cerebras','zai-glm-4.7',null,2.25,2.75,null,null,null,null,null,null),
-('deepseek','deepseek-chat',8192,0.135,0.55,0.035,null,null,null,null,null),
-('deepseek','deepseek-flash',393216,0.15,0.6,0.003,null,null,null,null,null),
-('deepseek','deepseek-reasoner',65536,0.135,0.55,0.035,null,null,null,null,null),
-('deepseek','deepseek-v3.1-terminus',null,0.27,0.95,0.13,null,null,null,null,null),
-('deepseek','deepseek-v3.2',163840,0.2288,0.3432,null,null,null,null,null,null),
-('deepseek','deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null),
-('deepseek','deepseek-v4-flash',393216,0.15,0.6,0.003,null,null,null,null,null),
-('deepseek','deepseek-v4-pro',393216,0.66,1.98,0.022,null,null,null,null,null),
-('fireworks','deepseek-r1-0528',160000,3,8,null,null,null,null,null,null),
-('fireworks','deepseek-v3-0324',163840,0.9,0.9,null,null,null,null,null,null),
-('fireworks','deepseek-v3p2',163840,0.56,1.68,0.28,null,null,null,null,null),
-('fireworks','deepseek-v4-flash',384000,0.14,0.28,0.028,null,null,null,null,null),
-('fireworks','deepseek-v4-pro',131072,1.74,3.48,0.145,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash',393216,0.3,1.2,0.006,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash-1017',393216,0.3,1.2,0.006,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash-1017-flex',null,0.15,0.6,0.003,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash-1017-ultrafast',null,1.2,4.8,0.024,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash-1017-us',393216,0.45,1.8,0.009,null,null,null,null,null),
-('fireworks','deepseek-v4p1-flash-us',null,0.45,1.8,0.009,null,null,null,null,null),
-('fireworks','ember-1',null,3,15,0.3,null,null,null,null,null),
-('fireworks','gemma-3-27b-it',131072,0.1,0.1,null,null,null,null,null,null),
-('fireworks','glm-4p7',202800,0.6,2.2,null,null,null,null,null,null),
-('fireworks','glm-5p1',131072,1.4,4.4,0.26,null,null,null,null,null),
-('fireworks','glm-5p1-fast',null,2.8,8.8,0.52,null,null,null,null,null),
-('fireworks','glm-5p2',131072,1.4,4.4,0.14,null,null,null,null,null),
-('fireworks','glm-5p2-fast',null,2.1,6.6,0.21,null,null,null,null,null),
-('fireworks','glm-5p3',128000,1.4,4.4,0.26,null,null,null,null,null),
-('fireworks','glm-5p3-fast',null,2.1,6.6,0.39,null,null,null,null,null),
-('fireworks','glm-5p3-flash',1048576,0.15,0.5,0.03,null,null,null,null,null),
-('fireworks','glm-5p3-flash-us',null,0.225,0.75,0.045,null,null,null,null,null),
-('fireworks','glm-5p3-us',null,2.1,6.6,0.39,null,null,null,null,null),
-('fireworks','gpt-oss-120b',32768,0.15,0.6,0.015,null,null,null,null,null),
-('fireworks','gpt-oss-20b',32768,0.07,0.3,0.035,null,null,null,null,null),
-('fireworks','hy4-flash',null,0.07,0.281,0.003,null,null,null,null,null),
-('fireworks','inkling',1048576,1,4.05,0.17,null,null,null,null,null),
-('fireworks','inkling-2-mini',null,0.15,0.5,0.015,null,null,null,null,null),
-('fireworks','inkling-2-small',null,0.3,1,0.03,null,null,null,null,null),
-('fireworks','kimi-k2p5',32768,0.6,3,0.1,null,null,null,null,null),
-('fireworks','kimi-k2p6',32768,0.95,4,0.16,null,null,null,null,null),
-('fireworks','kimi-k2p6-fast',null,2,8,0.3,null,null,null,null,null),
-('fireworks','kimi-k2p7-code',32768,0.95,4,0.19,null,null,null,null,null),
-('fireworks','kimi-k2p7-code-fast',null,1.9,8,0.38,null,null,null,null,null),
-('fireworks','kimi-k3',131072,3,15,0.3,null,null,null,null,null),
-('fireworks','kimi-k3-fast',null,4.5,22.5,0.45,null,null,null,null,null),
-('fireworks','kimi-k3-us',null,4.5,22.5,0.45,null,null,null,null,null),
-('fireworks','kimi-k3p1-pro',131072,2,10,0.2,null,null,null,null,null),
-('fireworks','kimi-k3p1-pro-us',null,2.5,12.5,0.25,null,null,null,null,null),
-('fireworks','llama-v3p1-8b-instruct',16384,0.2,0.2,null,null,null,null,null,null),
-('fireworks','llama4-maverick-instruct-basic',131072,0.22,0.88,null,null,null,null,null,null),
-('fireworks','minimax-m2p1',204800,0.3,1.2,null,null,null,null,null,null),
-('fireworks','minimax-m2p7',196608,0.3,1.2,0.06,null,null,null,null,null),
-('fireworks','minimax-m3',512000,0.3,1.2,0.06,null,null,null,null,null),
-('fireworks','muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null),
-('fireworks','nemotron-3-ultra-nvfp4',32768,0.6,2.4,0.12,null,null,null,null,null),
-('fireworks','nemotron-lightning-3p5-30b-a3b',32768,0.05,0.2,0.01,null,null,null,null,null),
-('fireworks','qwen2p5-vl-72b-instruct',128000,0.9,0.9,null,null,null,null,null,null),
-('fireworks','qwen3-235b-a22b',131072,0.22,0.88,null,null,null,null,null,null),
-('fireworks','qwen3p6-plus',null,0.5,3,0.1,null,null,null,null,null),
-('fireworks','qwen3p7-plus',65536,0.4,1.6,0.08,null,null,null,null,null),
-('fireworks','qwen3p8-max',null,2,6,0.25,null,null,null,null,null),
-('fireworks','qwen4-max',null,1.5,4.5,0.075,null,null,null,null,null),
-('fireworks','ultramarine-1-flash-us',1048576,0.15,0.5,0.03,null,null,null,null,null),
-('google','claude-3-5-haiku',null,0.8,4,0.08,1,null,null,null,null),
-('google','claude-3-5-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('google','claude-3-7-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('google','claude-3-haiku',null,0.25,1.25,0.03,0.3,null,null,null,null),
-('google','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null),
-('google','claude-4-opus',null,15,75,1.5,18.75,null,null,null,null),
-('google','claude-4-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('google','claude-fable-5',null,10,50,1,12.5,20,null,null,null),
-('google','claude-fable-5-1',null,10,50,0.25,12.5,20,null,null,null),
-('google','claude-fable-5-2',null,8,40,0.2,10,16,10,null,null),
-('google','claude-haiku-4-5',null,1,5,0.1,1.25,2,null,null,null),
-('google','claude-haiku-5-5',null,0.1,0.5,0.01,0.125,0.2,null,100000,'{0.5,2.5,0.05,0.625,1}'),
-('google','claude-opus-4-5',null,5,25,0.5,6.25,10,null,null,null),
-('google','claude-opus-4-6',null,5,25,0.5,6.25,10,null,null,null),
-('google','claude-opus-4-7',null,5,25,0.5,6.25,10,null,null,null),
-('google','claude-opus-4-8',null,5,25,0.5,6.25,10,null,null,null),
-('google','claude-opus-5',null,5,25,0.5,6.25,10,null,null,null),
-('google','claude-opus-5-5',null,4,20,0.2,5,8,null,null,null),
-('google','claude-sonnet-4-5',null,3,15,0.3,3.75,6,null,200000,'{6,22.5,0.6,7.5,12}'),
-('google','claude-sonnet-4-6',null,3,15,0.3,3.75,6,null,null,null),
-('google','claude-sonnet-5-5',null,2,10,0.1,2.5,4,null,null,null),
-('google','codestral-2',null,0.3,0.9,null,null,null,null,null,null),
-('google','deepseek-ai/deepseek-v4.1-flash-1017-maas',null,0.3,1.2,0.006,null,null,null,null,null),
-('google','deepseek-ai/deepseek-v4.1-flash-maas',null,0.3,1.2,0.03,null,null,null,null,null),
-('google','gemini-1.0-pro-vision-001',null,0.125,0.375,null,null,null,null,null,null),
-('google','gemini-1.5-flash',
- null,0.075,0.3,0.01875,null,null,null,128000,'{0.15,0.6,0.0375,null,null}'),
-('google','gemini-1.5-pro',null,1.25,5,null,null,null,null,128000,'{2.5,10,null,null,null}'),
-('google','gemini-2.0-flash',null,0.1,0.4,0.025,null,null,35,null,null),
-('google','gemini-2.0-flash-lite',null,0.075,0.3,null,null,null,null,null,null),
-('google','gemini-2.5-flash',65536,0.3,2.5,0.03,null,null,35,null,null),
-('google','gemini-2.5-flash-image',32768,0.3,2.5,null,null,null,null,null,null),
-('google','gemini-2.5-flash-lite',65536,0.1,0.4,0.01,null,null,35,null,null),
-('google','gemini-2.5-flash-lite-preview-tts',null,0.5,10,null,null,null,null,null,null),
-('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null),
-('google','gemini-2.5-flash-tts',null,0.5,10,null,null,null,null,null,null),
-('google','gemini-2.5-pro',65536,0.75,3.75,0.075,null,null,35,null,null),
-('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null),
-('google','gemini-3-flash-preview',65536,0.5,3,0.05,null,null,14,null,null),
-('google','gemini-3-pro-image-preview',32768,2,12,null,null,null,14,null,null),
-('google','gemini-3-pro-preview',null,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}'),
-('google','gemini-3.1-flash-image-preview',65536,0.5,3,null,null,null,14,null,null),
-('google','gemini-3.1-flash-lite',65536,0.25,1.5,0.025,null,null,14,null,null),
-('google','gemini-3.1-flash-lite-image',4096,0.25,1.5,null,null,null,null,null,null),
-('google','gemini-3.1-flash-live-preview',65536,0.75,4.5,null,null,null,14,null,null),
-('google','gemini-3.1-flash-tts-preview',16384,1,20,null,null,null,null,null,null),
-('google','gemini-3.1-pro-preview',65536,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}'),
-('google','gemini-3.5-flash',65536,1.5,9,0.15,null,null,14,null,null),
-('google','gemini-3.5-flash-lite',65536,0.3,2.5,0.03,null,null,14,null,null),
-('google','gemini-3.5-live-translate-preview',65536,3.5,21,null,null,null,null,null,null),
-('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null),
-('google','gemini-3.5-transcribe-live',65536,3.5,21,null,null,null,null,null,null),
-('google','gemini-3.6-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
-('google','gemini-3.7-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
-('google','gemini-3.8-flash',65536,0.75,3.75,0.075,null,null,14,null,null),
-('google','gemini-3.8-flash-lite-tts',16384,0.5,6,null,null,null,null,null,null),
-('google','gemini-3.8-flash-tts',16384,0.5,9,null,null,null,null,null,null),
-('google','gemini-3.8-live',65536,0.75,4.5,null,null,null,14,null,null),
-('google','gemini-4-argon',1048576,4,20,0.2,null,null,14,null,null),
-('google','gemini-4-carbon',1048576,4,20,0.2,null,null,14,null,null),
-('google','gemini-4-hydrogen',1048576,1.5,7.5,0.075,null,null,14,null,null),
-('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null),
-('google','gemini-4-neon',1048576,3,15,0.15,null,null,14,null,null),
-('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null),
-('google','gemini-embedding-001',null,0.15,0,null,null,null,null,null,null),
-('google','gemini-embedding-2',null,0.2,0,null,null,null,null,null,null),
-('google','gemini-flash-1.5',
- null,0.075,0.3,0.01875,null,null,null,128000,'{0.15,0.6,0.0375,null,null}'),
-('google','gemini-flash-1.5-8b',
- null,0.0375,0.15,0.01,null,null,null,128000,'{0.075,0.3,0.02,null,null}'),
-('google','gemini-live-2.5-flash',null,0.5,2,null,null,null,null,null,null),
-('google','gemini-nano-banana-2.1',32768,1.5,7.5,null,null,null,14,null,null),
-('google','gemini-omni-1.1-flash',65536,1.5,9,null,null,null,null,null,null),
-('google','gemini-omni-1.2-flash',65536,1.5,9,null,null,null,null,null,null),
-('google','gemini-omni-flash-preview',65536,1.5,9,null,null,null,null,null,null),
-('google','gemini-pro',65536,0.125,0.375,null,null,null,null,null,null),
-('google','gemini-pro-1.5',null,1.25,5,0.3125,null,null,null,128000,'{2.5,10,0.625,null,null}'),
-('google','gemini-robotics-er-2-preview',65536,1,5,0.1,null,null,14,null,null),
-('google','gemini-robotics-er-2-streaming-preview',65536,1,5,null,null,null,14,null,null),
-('google','gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null),
-('google','gemma-4-26b-a4b-it-maas',null,0.15,0.6,0.015,null,null,null,null,null),
-('google','genie-4',65536,1.5,9,null,null,null,null,null,null),
-('google','grok-4.20-non-reasoning',
- null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('google','grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('google','grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
-('google','grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
-('google','llama-4-maverick-17b-128e-instruct-maas',null,0.35,1.15,null,null,null,null,null,null),
-('google','llama-4-scout-17b-16e-instruct-maas',null,0.25,0.7,null,null,null,null,null,null),
-('google','mistral-medium-3',null,0.4,2,null,null,null,null,null,null),
-('google','mistral-small-2503',null,0.1,0.3,null,null,null,null,null,null),
-('google','muse-ember-1.0',null,0.1,0.5,0.004,null,null,null,200000,'{0.3,1.5,0.012,null,null}'),
-('google','muse-ember-1.1',null,0.07,0.35,0.002,null,null,null,null,null),
-('google','muse-spark-1.3',null,1.25,4.25,0.15,null,null,null,null,null),
-('google','muse-wonder-1.0',null,4,20,0.2,null,null,null,null,null),
-('google','openai/gpt-oss-120b-maas',null,0.09,0.36,null,null,null,null,null,null),
-('google','xai/grok-4.20-reasoning',
- null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('google','zai-org/glm-5.2-maas',null,1.4,4.4,0.14,null,null,null,null,null),
-('groq','deepseek-r1-distill-llama-70b',null,0.75,0.99,null,null,null,null,null,null),
-('groq','gemma-7b-it',null,0.07,0.07,null,null,null,null,null,null),
-('groq','gemma2-9b-it',null,0.2,0.2,null,null,null,null,null,null),
-('groq','llama-3.1-405b-reasoning',null,0.59,0.79,null,null,null,null,null,null),
-('groq','llama-3.1-70b-versatile',null,0.59,0.79,null,null,null,null,null,null),
-('groq','llama-3.1-8b-instant',null,0.05,0.08,null,null,null,null,null,null),
-('groq','llama-3.2-11b-text-preview',null,0.18,0.18,null,null,null,null,null,null),
-('groq','llama-3.2-11b-vision-preview',null,0.18,0.18,null,null,null,null,null,null),
-('groq','llama-3.2-1b-preview',null,0.04,0.04,null,null,null,null,null,null),
-('groq','llama-3.2-3b-preview',null,0.06,0.06,null,null,null,null,null,null),
-('groq','llama-3.2-90b-text-preview',null,0.9,0.9,null,null,null,null,null,null),
-('groq','llama-3.2-90b-vision-preview',null,0.9,0.9,null,null,null,null,null,null),
-('groq','llama-3.3-70b-specdec',null,0.59,0.99,null,null,null,null,null,null),
-('groq','llama-3.3-70b-versatile',null,0.59,0.79,null,null,null,null,null,null),
-('groq','llama-guard-3-8b',null,0.2,0.2,null,null,null,null,null,null),
-('groq','llama2-70b-4096',null,0.7,0.8,null,null,null,null,null,null),
-('groq','llama3-70b-8192',null,0.59,0.79,null,null,null,null,null,null),
-('groq','llama3-8b-8192',null,0.05,0.08,null,null,null,null,null,null),
-('groq','llama3-groq-70b-8192-tool-use-preview',null,0.89,0.89,null,null,null,null,null,null),
-('groq','llama3-groq-8b-8192-tool-use-preview',null,0.19,0.19,null,null,null,null,null,null),
-('groq','meta-llama/llama-4-maverick-17b-128e-instruct',null,0.2,0.6,null,null,null,null,null,null),
-('groq','meta-llama/llama-4-scout-17b-16e-instruct',null,0.11,0.34,null,null,null,null,null,null),
-('groq','meta-llama/llama-guard-4-12b',null,0.2,0.2,null,null,null,null,null,null),
-('groq','meta-llama/llama-prompt-guard-2-22m',512,0.03,0.03,null,null,null,null,null,null),
-('groq','meta-llama/llama-prompt-guard-2-86m',512,0.04,0.04,null,null,null,null,null,null),
-('groq','mistral-saba-24b',null,0.79,0.79,null,null,null,null,null,null),
-('groq','mixtral-8x7b-32768',null,0.24,0.24,null,null,null,null,null,null),
-('groq','moonshotai/kimi-k2-instruct',null,1,3,0.5,null,null,null,null,null),
-('groq','openai/gpt-oss-120b',65536,0.33,0.71,0.17,null,null,null,null,null),
-('groq','openai/gpt-oss-20b',65536,0.17,0.36,0.09,null,null,null,null,null),
-('groq','openai/gpt-oss-safeguard-20b',65536,0.17,0.36,0.09,null,null,null,null,null),
-('groq','qwen/qwen3-32b',null,0.29,0.59,null,null,null,null,null,null),
-('groq','qwen/qwen3.6-27b',null,0.6,3,null,null,null,null,null,null),
-('groq','qwen/qwen3.8-27b',16384,0.8,4,null,null,null,null,null,null),
-('mistral','codestral',128000,0.3,0.9,null,null,null,null,null,null),
-('mistral','codestral-2508',128000,0.3,0.9,0.03,null,null,null,null,null),
-('mistral','codestral-embed-2505',null,0.15,0,0.015,null,null,null,null,null),
-('mistral','deepseek-v4-1-flash-1017',131072,0.3,1.2,0.007,null,null,null,null,null),
-('mistral','devstral-2512',null,0.4,2,0.04,null,null,null,null,null),
-('mistral','devstral-small',256000,0.1,0.3,null,null,null,null,null,null),
-('mistral','magistral-medium',262144,2,5,null,null,null,null,null,null),
-('mistral','magistral-small',262144,0.5,1.5,null,null,null,null,null,null),
-('mistral','ministral-14b-2512',262144,0.2,0.2,0.02,null,null,null,null,null),
-('mistral','ministral-3b',131072,0.04,0.04,null,null,null,null,null,null),
-('mistral','ministral-3b-2512',131072,0.1,0.1,0.01,null,null,null,null,null),
-('mistral','ministral-8b',262144,0.1,0.1,null,null,null,null,null,null),
-('mistral','ministral-8b-2512',262144,0.15,0.15,0.015,null,null,null,null,null),
-('mistral','ministral-8b-latest',262144,0.15,0.15,0.015,null,null,null,null,null),
-('mistral','mistral-7b',null,0.25,0.25,null,null,null,null,null,null),
-('mistral','mistral-embed',null,0.1,0.1,null,null,null,null,null,null),
-('mistral','mistral-large',1048576,2,6,null,null,null,null,null,null),
-('mistral','mistral-large-2512',262144,0.5,1.5,0.05,null,null,null,null,null),
-('mistral','mistral-large-4',1048576,0.7,2.1,0.07,null,null,null,null,null),
-('mistral','mistral-medium-2312',null,2.7,8.1,null,null,null,null,null,null),
-('mistral','mistral-medium-3-1',null,0.4,2,0.04,null,null,null,null,null),
-('mistral','mistral-medium-3-5',262144,1.5,7.5,0.15,null,null,null,null,null),
-('mistral','mistral-medium-latest',262144,1.5,7.5,0.15,null,null,null,null,null),
-('mistral','mistral-nemo',null,0.15,0.15,null,null,null,null,null,null),
-('mistral','mistral-saba',null,0.2,0.6,null,null,null,null,null,null),
-('mistral','mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,null),
-('mistral','mistral-small-2603',262144,0.15,0.6,0.015,null,null,null,null,null),
-('mistral','mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,null),
-('mistral','mistral-small-3.2-24b-instruct',null,0.1,0.3,null,null,null,null,null,null),
-('mistral','mistral-small-latest',262144,0.15,0.6,0.015,null,null,null,null,null),
-('mistral','mistral-tiny',8191,0.25,0.25,null,null,null,null,null,null),
-('mistral','mixtral-8x22b-instruct',null,2,6,null,null,null,null,null,null),
-('mistral','mixtral-8x7b',null,0.7,0.7,null,null,null,null,null,null),
-('mistral','pixtral-12b',null,0.15,0.15,null,null,null,null,null,null),
-('mistral','pixtral-large',128000,2,6,null,null,null,null,null,null),
-('mistral','voxtral-small-24b-2507',null,0.1,0.4,0.01,null,null,null,null,null),
-('mistral','zai-glm-5-3',131072,1.4,4.4,0.14,null,null,null,null,null),
-('mistral','zai-glm-5-3-flash',131072,0.15,0.5,0.03,null,null,null,null,null),
-('mistral','zai-glm-5-4',128000,1.4,4.4,0.14,null,null,null,null,null),
-('openai','ada',null,0.4,0.4,null,null,null,null,null,null),
-('openai','babbage',null,0.5,0.5,null,null,null,null,null,null),
-('openai','babbage-002',4096,0.4,0.4,null,null,null,null,null,null),
-('openai','chat-latest',128000,5,30,0.5,null,null,null,null,null),
-('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
-('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null),
-('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null),
-('openai','computer-use',null,3,12,null,null,null,null,null,null),
-('openai','computer-use-preview',1024,3,12,null,null,null,null,null,null),
-('openai','curie',null,2,2,null,null,null,null,null,null),
-('openai','davinci',null,20,20,null,null,null,null,null,null),
-('openai','davinci-002',4096,2,2,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo',4096,3,6,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo-',null,3,6,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo-0125',4096,3,6,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo-0613',4096,3,6,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo-1106',4096,3,6,null,null,null,null,null,null),
-('openai','ft:gpt-4-0613',4096,30,60,null,null,null,null,null,null),
-('openai','ft:gpt-4o',16384,3.75,15,null,null,null,null,null,null),
-('openai','ft:gpt-4o-mini',16384,0.3,1.2,null,null,null,null,null,null),
-('openai','gpt-3.5-0301',null,1.5,2,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo',4096,0.5,1.5,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-0125',4096,0.5,1.5,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-0613',null,1.5,2,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-1106',4096,1,2,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-16k',4096,3,4,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-instruct',4096,1.5,2,null,null,null,null,null,null),
-('openai','gpt-4',4096,30,60,null,null,null,null,null,null),
-('openai','gpt-4-0613',4096,30,60,null,null,null,null,null,null),
-('openai','gpt-4-1106-preview',4096,10,30,null,null,null,null,null,null),
-('openai','gpt-4-32k',null,60,120,null,null,null,null,null,null),
-('openai','gpt-4-turbo',4096,10,30,null,null,null,null,null,null),
-('openai','gpt-4-vision-preview',null,10,30,null,null,null,null,null,null),
-('openai','gpt-4.1',32768,2,8,0.5,null,null,10,null,null),
-('openai','gpt-4.1-mini',32768,0.4,1.6,0.1,null,null,10,null,null),
-('openai','gpt-4.1-nano',32768,0.1,0.4,0.025,null,null,null,null,null),
-('openai','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null),
-('openai','gpt-4o',16384,2.5,10,1.25,null,null,10,null,null),
-('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null),
-('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null),
-('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null),
-('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null),
-('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null),
-('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null),
-('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null),
-('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null),
-('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null),
-('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null),
-('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null),
-('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null),
-('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null),
-('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null),
-('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5-chat',16384,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5-codex',128000,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5-image',null,10,10,1.25,null,null,null,null,null),
-('openai','gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null),
-('openai','gpt-5-mini',128000,0.25,2,0.025,null,null,10,null,null),
-('openai','gpt-5-nano',128000,0.05,0.4,0.005,null,null,10,null,null),
-('openai','gpt-5-pro',272000,15,120,null,null,null,10,null,null),
-('openai','gpt-5-search-api',128000,1.25,10,0.125,null,null,null,null,null),
-('openai','gpt-5.1',128000,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5.1-chat-latest',16384,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5.1-codex',128000,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5.1-codex-max',128000,1.25,10,0.125,null,null,10,null,null),
-('openai','gpt-5.1-codex-mini',128000,0.25,2,0.025,null,null,null,null,null),
-('openai','gpt-5.2',128000,1.75,14,0.175,null,null,10,null,null),
-('openai','gpt-5.2-chat-latest',16384,1.75,14,0.175,null,null,10,null,null),
-('openai','gpt-5.2-codex',128000,1.75,14,0.175,null,null,10,null,null),
-('openai','gpt-5.2-pro',128000,21,168,null,null,null,10,null,null),
-('openai','gpt-5.3',null,1.75,14,0.175,null,null,null,null,null),
-('openai','gpt-5.3-chat-latest',16384,1.75,14,0.175,null,null,null,null,null),
-('openai','gpt-5.3-codex',128000,1.75,14,0.175,null,null,null,null,null),
-('openai','gpt-5.4',128000,2.5,15,0.25,null,null,10,272000,'{5,22.5,0.5,null,null}'),
-('openai','gpt-5.4-image-2',null,8,15,2,null,null,null,null,null),
-('openai','gpt-5.4-mini',128000,0.75,4.5,0.075,null,null,10,null,null),
-('openai','gpt-5.4-nano',128000,0.2,1.25,0.02,null,null,10,null,null),
-('openai','gpt-5.4-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}'),
-('openai','gpt-5.5',128000,5,30,0.5,null,null,10,272000,'{10,45,1,null,null}'),
-('openai','gpt-5.5-cyber',null,12.5,75,1.25,null,null,null,null,null),
-('openai','gpt-5.5-cyber-preview',null,12.5,75,1.25,null,null,null,null,null),
-('openai','gpt-5.5-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}'),
-('openai','gpt-5.6',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}'),
-('openai','gpt-5.6-cyber',128000,12.5,75,1.25,15.625,null,null,null,null),
-('openai','gpt-5.6-luna',128000,0.2,1.2,0.02,0.25,null,10,272000,'{0.4,1.8,0.04,0.5,null}'),
-('openai','gpt-5.6-sol',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}'),
-('openai','gpt-5.6-terra',128000,2,12,0.2,2.5,null,10,272000,'{4,18,0.4,5,null}'),
-('openai','gpt-6-astra',128000,10,50,1,12.5,null,10,272000,'{20,75,2,25,null}'),
-('openai','gpt-6-astra-healthcare',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}'),
-('openai','gpt-6-astra-law',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}'),
-('openai','gpt-6-cyber',128000,20,100,2,25,null,null,272000,'{40,150,4,null,null}'),
-('openai','gpt-6-luna',128000,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}'),
-('openai','gpt-6-rosalind',128000,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
-('openai','gpt-6-sol',128000,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}'),
-('openai','gpt-6.1-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
-('openai','gpt-6.1-sol-healthcare',128000,2,10,0.1,null,null,null,272000,'{4,15,0.2,null,null}'),
-('openai','gpt-6.1-terra',128000,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}'),
-('openai','gpt-6.2-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
-('openai','gpt-6.2-astra-healthcare',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}'),
-('openai','gpt-6.2-astra-law',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}'),
-('openai','gpt-6.2-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
-('openai','gpt-6.2-sol-healthcare',128000,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}'),
-('openai','gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
-('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null),
-('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null),
-('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null),
-('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null),
-('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null),
-('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null),
-('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null),
-('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null),
-('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null),
-('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null),
-('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null),
-('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null),
-('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null),
-('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null),
-('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null),
-('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null),
-('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null),
-('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null),
-('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null),
-('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null),
-('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null),
-('openai','o1',100000,15,60,7.5,null,null,null,null,null),
-('openai','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null),
-('openai','o1-preview',null,15,60,7.5,null,null,null,null,null),
-('openai','o1-pro',100000,150,600,null,null,null,null,null,null),
-('openai','o3',100000,2,8,0.5,null,null,10,null,null),
-('openai','o3-deep-research',100000,10,40,2.5,null,null,10,null,null),
-('openai','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null),
-('openai','o3-pro',100000,20,80,null,null,null,null,null,null),
-('openai','o4-mini',100000,1.1,4.4,0.275,null,null,10,null,null),
-('openai','o4-mini-deep-research',100000,2,8,0.5,null,null,10,null,null),
-('openai','text-davinci-002',null,20,20,null,null,null,null,null,null),
-('openai','text-davinci-003',null,20,20,null,null,null,null,null,null),
-('openai','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null),
-('openai','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null),
-('openai','text-embedding-ada-002',null,0.1,0,null,null,null,null,null,null),
-('openai','text-embedding-ada-002-v2',null,0.1,0,null,null,null,null,null,null),
-('openrouter','01-ai/yi-large',null,3,3,null,null,null,null,null,null),
-('openrouter','aetherwiing/mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1-5-large',null,2,8,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1-5-mini',null,0.2,0.4,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1.6-large',null,2,8,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null),
-('openrouter','ai21/jamba-instruct',null,0.5,0.7,null,null,null,null,null,null),
-('openrouter','ai21/jamba-large-1.7',null,2,8,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-1.0',null,4,8,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-1.0-mini',null,0.7,1.4,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-2.0',null,0.8,1.6,0.2,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.0',null,3,6,0.75,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.0-mini',null,0.7,1.4,0.18,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.5',null,3,6,0.75,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.5-mini',null,0.7,1.4,0.18,null,null,null,null,null),
-('openrouter','aion-labs/aion-rp-llama-3.1-8b',null,0.8,1.6,null,null,null,null,null,null),
-('openrouter','alfredpros/codellama-7b-instruct-solidity',
- null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','all-hands/openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null),
-('openrouter','allenai/olmo-3-32b-think',null,0.15,0.5,null,null,null,null,null,null),
-('openrouter','alpindale/goliath-120b',null,6.5625,9.375,null,null,null,null,null,null),
-('openrouter','alpindale/magnum-72b',null,1.5,2.25,null,null,null,null,null,null),
-('openrouter','amazon/ergo-1.0',null,1,3,0.03,null,null,null,null,null),
-('openrouter','amazon/nova-2-lite-v1',null,0.3,2.5,null,null,null,null,null,null),
-('openrouter','amazon/nova-lite-v1',null,0.06,0.24,null,null,null,null,null,null),
-('openrouter','amazon/nova-micro-v1',null,0.035,0.14,null,null,null,null,null,null),
-('openrouter','amazon/nova-premier-v1',null,2.5,12.5,0.625,null,null,null,null,null),
-('openrouter','amazon/nova-pro-v1',null,0.8,3.2,null,null,null,null,null,null),
-('openrouter','anthracite-org/magnum-v2-72b',null,3,3,null,null,null,null,null,null),
-('openrouter','anthracite-org/magnum-v4-72b',null,2.5,5,null,null,null,null,null,null),
-('openrouter','anthropic/claude-2',null,8,24,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3-haiku',null,0.25,1.25,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3-opus',null,15,75,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3-sonnet',null,3,15,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3.5-haiku',null,0.8,4,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3.5-sonnet',null,3,15,null,null,null,null,null,null),
-('openrouter','anthropic/claude-3.7-sonnet',null,3,15,null,null,null,null,null,null),
-('openrouter','anthropic/claude-fable-5',null,10,50,1,12.5,null,null,null,null),
-('openrouter','anthropic/claude-fable-5.1',null,10,50,0.25,12.5,null,null,null,null),
-('openrouter','anthropic/claude-fable-5.1:batch',null,5,25,0.125,6.25,null,null,null,null),
-('openrouter','anthropic/claude-fable-5:batch',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-haiku-4.5',null,1,5,0.1,1.25,null,null,null,null),
-('openrouter','anthropic/claude-haiku-4.5:batch',null,0.5,2.5,0.05,0.625,null,null,null,null),
-('openrouter','anthropic/claude-haiku-5.5',
- null,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
-('openrouter','anthropic/claude-haiku-5.5:batch',
- null,0.05,0.25,0.005,0.0625,0.1,10,100000,'{0.25,1.25,0.025,0.3125,0.5}'),
-('openrouter','anthropic/claude-opus-4',null,15,75,1.5,18.75,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.1:batch',null,7.5,37.5,0.75,9.375,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.5',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.6',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.6-fast',null,30,150,3,37.5,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.6:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.7',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.7-fast',null,30,150,3,37.5,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.7:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.8',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.8-fast',null,10,50,1,12.5,null,null,null,null),
-('openrouter','anthropic/claude-opus-4.8:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
-('openrouter','anthropic/claude-opus-5',null,5,25,0.5,6.25,null,null,null,null),
-('openrouter','anthropic/claude-opus-5-fast',null,10,50,1,12.5,null,null,null,null),
-('openrouter','anthropic/claude-opus-5.5',null,4,20,0.2,5,null,null,null,null),
-('openrouter','anthropic/claude-opus-5.5:batch',null,2,10,0.1,2.5,null,null,null,null),
-('openrouter','anthropic/claude-opus-5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-4',null,3,15,0.3,3.75,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-4.5',
- null,3,15,0.3,3.75,null,null,200000,'{6,22.5,0.6,7.5,null}'),
-('openrouter','anthropic/claude-sonnet-4.5:batch',
- null,1.5,7.5,0.15,1.875,null,null,200000,'{3,11.25,0.3,3.75,null}'),
-('openrouter','anthropic/claude-sonnet-4.6',null,3,15,0.3,3.75,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-4.6:batch',null,1.5,7.5,0.15,1.875,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-5',null,2,10,0.2,2.5,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-5.5',null,2,10,0.1,2.5,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-5.5:batch',null,1,5,0.05,1.25,null,null,null,null),
-('openrouter','anthropic/claude-sonnet-5:batch',null,1,5,0.1,1.25,null,null,null,null),
-('openrouter','anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null),
-('openrouter','arcee-ai/coder-large',null,0.5,0.8,null,null,null,null,null,null),
-('openrouter','arcee-ai/trinity-large-thinking',null,0.25,0.8,0.06,null,null,null,null,null),
-('openrouter','arcee-ai/trinity-mini',null,0.045,0.15,null,null,null,null,null,null),
-('openrouter','arcee-ai/virtuoso-large',null,0.75,1.2,null,null,null,null,null,null),
-('openrouter','arcee-blitz',null,0.45,0.75,null,null,null,null,null,null),
-('openrouter','baidu/ernie-4.5-vl-424b-a47b',null,0.42,1.25,null,null,null,null,null,null),
-('openrouter','baseten/bison-1',null,0.1,0,null,null,null,null,null,null),
-('openrouter','baseten/elephant-1',null,0.035,0,null,null,null,null,null,null),
-('openrouter','baseten/groundhog-1',null,0.035,0,null,null,null,null,null,null),
-('openrouter','baseten/joey-1',null,0.01,0,null,null,null,null,null,null),
-('openrouter','baseten/mammoth-1',null,0.1,0,null,null,null,null,null,null),
-('openrouter','bytedance-seed/seed-1.6',
- null,0.25,2,null,null,null,null,128000,'{0.5,4,null,null,null}'),
-('openrouter','bytedance-seed/seed-1.6-flash',
- null,0.075,0.3,null,null,null,null,128000,'{0.1,0.8,null,null,null}'),
-('openrouter','bytedance-seed/seed-2-1-turbo',null,0.5,2.5,null,null,null,null,null,null),
-('openrouter','bytedance-seed/seed-2.0-code',
- null,0.5,3,null,null,null,null,128000,'{1,6,null,null,null}'),
-('openrouter','bytedance-seed/seed-2.0-lite',
- null,0.25,2,null,null,null,null,128000,'{0.5,4,null,null,null}'),
-('openrouter','bytedance-seed/seed-2.0-mini',
- null,0.1,0.4,null,null,null,null,128000,'{0.2,0.8,null,null,null}'),
-('openrouter','bytedance/ui-tars-1.5-7b',null,0.1,0.2,null,null,null,null,null,null),
-('openrouter','caller-large',null,0.55,0.85,null,null,null,null,null,null),
-('openrouter','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
-('openrouter','claude-2',null,8,24,null,null,null,null,null,null),
-('openrouter','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null),
-('openrouter','claude-3-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('openrouter','claude-3.5-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('openrouter','claude-3.7-sonnet',null,3,15,0.3,3.75,null,null,null,null),
-('openrouter','cloudflare/clairic',null,0.1,0,null,null,null,null,null,null),
-('openrouter','cloudflare/clef',null,0.24,0,null,null,null,null,null,null),
-('openrouter','cloudflare/clef-2',null,0.24,0,null,null,null,null,null,null),
-('openrouter','cloudflare/clef-flash',null,0.038,0,null,null,null,null,null,null),
-('openrouter','cloudflare/clef-omni',null,0.15,0,null,null,null,null,null,null),
-('openrouter','codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','codestral-2501',null,0.3,0.9,null,null,null,null,null,null),
-('openrouter','codex-mini',null,1.5,6,0.375,null,null,null,null,null),
-('openrouter','cognitivecomputations/dolphin-mistral-24b-venice-edition',
- null,0.2,0.9,null,null,null,null,null,null),
-('openrouter','cognitivecomputations/dolphin-mixtral-8x22b',
- null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','cognitivecomputations/dolphin-mixtral-8x7b',
- null,0.5,0.5,null,null,null,null,null,null),
-('openrouter','cohere/command',null,1,2,null,null,null,null,null,null),
-('openrouter','cohere/command-a',null,2.5,10,null,null,null,null,null,null),
-('openrouter','cohere/command-a-plus',null,0.3,1.5,0.15,null,null,null,null,null),
-('openrouter','cohere/command-r',null,0.5,1.5,null,null,null,null,null,null),
-('openrouter','cohere/command-r-08-2024',null,0.15,0.6,null,null,null,null,null,null),
-('openrouter','cohere/command-r-plus',null,3,15,null,null,null,null,null,null),
-('openrouter','cohere/command-r-plus-08-2024',null,2.5,10,null,null,null,null,null,null),
-('openrouter','cohere/command-r7b-12-2024',null,0.0375,0.15,null,null,null,null,null,null),
-('openrouter','command',null,1,2,null,null,null,null,null,null),
-('openrouter','command-r',null,0.5,1.5,null,null,null,null,null,null),
-('openrouter','command-r-plus',null,3,15,null,null,null,null,null,null),
-('openrouter','deepcogito/cogito-v2.1-671b',null,1.25,1.25,null,null,null,null,null,null),
-('openrouter','deepseek-prover-v2',null,0.5,2.18,null,null,null,null,null,null),
-('openrouter','deepseek-r1-0528-qwen3-8b',null,0.05,0.1,null,null,null,null,null,null),
-('openrouter','deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null),
-('openrouter','deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null),
-('openrouter','deepseek-r1-distill-qwen-7b',null,0.1,0.2,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-chat',null,0.2574,1.0287,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-chat-v3-0324',null,0.25,1,0.11,null,null,null,null,null),
-('openrouter','deepseek/deepseek-chat-v3.1',null,0.27,1,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1',null,0.7,2.5,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-0528',null,0.5,2.15,0.35,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-llama-70b',null,0.1,0.4,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-1.5b',
- null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-32b',null,0.12,0.18,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v3.1-terminus',null,0.27,1,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v3.2',null,0.26,0.38,0.13,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-flash',393216,0.105,0.21,0.021,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-0731',null,0.14,0.28,0.05,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-0731:batch',
- null,0.048,0.144,0.012,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-vision-exp',
- null,0.2156,0.6468,0.00686,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-pro',393216,1.416,2.832,0.118,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-pro-0813',null,0.66,1.98,0.022,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4.1-flash',null,0.21,0.84,0.0042,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4.1-flash-1017',null,0.045,0.25,0.0025,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4.1-flash-1017:batch',
- null,0.011,0.2,0.002,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4.1-flash-1214',null,0.15,0.6,0.003,null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4.1-flash:batch',null,0.011,0.2,0.002,null,null,null,null,null),
-('openrouter','devstral-small',null,0.06,0.12,null,null,null,null,null,null),
-('openrouter','dobby-mini-unhinged-plus-llama-3.1-8b',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','eleutherai/llemma_7b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','elorian/glimpse',null,0.6,3,0.06,null,null,null,null,null),
-('openrouter','essentialai/rnj-1-instruct',null,0.15,0.15,null,null,null,null,null,null),
-('openrouter','eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null),
-('openrouter','eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null),
-('openrouter','eva-qwen-2.5-72b',null,4,6,null,null,null,null,null,null),
-('openrouter','eva-unit-01/eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null),
-('openrouter','eva-unit-01/eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null),
-('openrouter','eva-unit-01/eva-qwen-2.5-72b',null,0.9,1.2,null,null,null,null,null,null),
-('openrouter','fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','fireworks/ember-1',null,3,15,0.3,null,null,null,null,null),
-('openrouter','gemini-2.0-flash-001',null,0.1,0.4,0.025,0.1833,null,null,null,null),
-('openrouter','gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null),
-('openrouter','gemini-2.5-flash-lite-preview-06-17',null,0.1,0.4,null,null,null,null,null,null),
-('openrouter','gemini-2.5-flash-preview',null,0.15,0.6,0.0375,0.2333,null,null,null,null),
-('openrouter','gemini-2.5-flash-preview-05-20:thinking',
- null,0.15,3.5,0.0375,0.2333,null,null,null,null),
-('openrouter','gemini-2.5-flash-preview:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,null),
-('openrouter','gemini-flash-1.5',null,0.075,0.3,0.01875,0.1583,null,null,null,null),
-('openrouter','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,0.0583,null,null,null,null),
-('openrouter','gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null),
-('openrouter','gemma-2-9b-it',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','glm-4-32b',null,0.24,0.24,null,null,null,null,null,null),
-('openrouter','glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null),
-('openrouter','glm-z1-32b',null,0.24,0.24,null,null,null,null,null,null),
-('openrouter','glm-z1-rumination-32b',null,0.24,0.24,null,null,null,null,null,null),
-('openrouter','goliath-120b',null,10,12.5,null,null,null,null,null,null),
-('openrouter','google/gemini-2.0-flash-001',null,0.1,0.4,null,null,null,null,null,null),
-('openrouter','google/gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null),
-('openrouter','google/gemini-2.5-flash',null,0.3,2.5,0.03,0.083333,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-image',null,0.3,2.5,0.03,0.083333,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-lite',null,0.1,0.4,0.01,0.083333,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-lite-preview-09-2025',
- null,0.1,0.4,null,null,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-lite:batch',null,0.05,0.2,0.01,0.041667,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-preview-09-2025',
- null,0.3,2.5,0.075,0.383,null,null,null,null),
-('openrouter','google/gemini-2.5-flash-preview:thinking',
- null,0.15,3.5,null,null,null,null,null,null),
-('openrouter','google/gemini-2.5-flash:batch',null,0.15,1.25,0.03,0.041667,null,null,null,null),
-('openrouter','google/gemini-2.5-pro',
- null,1.25,10,0.125,0.375,null,null,200000,'{2.5,15,0.25,null,null}'),
-('openrouter','google/gemini-2.5-pro-preview-03-25',null,1.25,10,null,null,null,null,null,null),
-('openrouter','google/gemini-2.5-pro:batch',
- null,0.625,5,0.125,0.1875,null,null,200000,'{1.25,7.5,0.25,null,null}'),
-('openrouter','google/gemini-3-flash-preview',null,0.5,3,0.05,0.083333,null,null,null,null),
-('openrouter','google/gemini-3-flash-preview:batch',
- null,0.25,1.5,null,0.041667,null,null,null,null),
-('openrouter','google/gemini-3-pro-image',null,2,12,0.2,0.375,null,null,null,null),
-('openrouter','google/gemini-3-pro-image-preview',null,2,12,0.2,0.375,null,null,null,null),
-('openrouter','google/gemini-3.1-flash-image',null,0.5,3,null,null,null,null,null,null),
-('openrouter','google/gemini-3.1-flash-image-preview',null,0.5,3,null,null,null,null,null,null),
-('openrouter','google/gemini-3.1-flash-lite',null,0.25,1.5,0.025,0.083333,null,null,null,null),
-('openrouter','google/gemini-3.1-flash-lite-image',null,0.25,1.5,null,null,null,null,null,null),
-('openrouter','google/gemini-3.1-flash-lite:batch',
- null,0.125,0.75,0.0125,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.1-pro-preview',
- null,2,12,0.2,0.375,null,null,200000,'{4,18,0.4,null,null}'),
-('openrouter','google/gemini-3.1-pro-preview:batch',
- null,1,6,null,0.1875,null,null,200000,'{2,9,null,null,null}'),
-('openrouter','google/gemini-3.5-flash',null,1.5,9,0.15,0.083333,null,null,null,null),
-('openrouter','google/gemini-3.5-flash-lite',null,0.3,2.5,0.03,0.083333,null,null,null,null),
-('openrouter','google/gemini-3.5-flash-lite:batch',
- null,0.15,1.25,0.015,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.5-flash:batch',null,0.75,4.5,0.075,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.6-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.6-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.7-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.7-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.8-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null),
-('openrouter','google/gemini-3.8-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null),
-('openrouter','google/gemini-4-argon',null,2,10,0.1,0.1875,null,null,null,null),
-('openrouter','google/gemini-4-argon:batch',null,1,5,0.05,0.1875,null,null,null,null),
-('openrouter','google/gemini-4-neon',null,3,15,0.15,0.083333,null,null,null,null),
-('openrouter','google/gemini-4-neon:batch',null,1.5,7.5,0.075,0.083333,null,null,null,null),
-('openrouter','google/gemini-decision-1',null,0.1,0,null,null,null,null,null,null),
-('openrouter','google/gemini-flash-1.5',null,0.075,0.3,null,null,null,null,null,null),
-('openrouter','google/gemini-flash-1.5-8b',null,0.0375,0.15,null,null,null,null,null,null),
-('openrouter','google/gemini-nano-banana-2.1',null,1.5,7.5,null,null,null,null,null,null),
-('openrouter','google/gemini-omni-1.1-flash',null,1.5,9,null,null,null,null,null,null),
-('openrouter','google/gemini-omni-1.2-flash',null,1.5,9,null,null,null,null,null,null),
-('openrouter','google/gemini-pro',null,0.5,1.5,null,null,null,null,null,null),
-('openrouter','google/gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null),
-('openrouter','google/gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null),
-('openrouter','google/gemma-2-9b-it',null,0.07,0.07,null,null,null,null,null,null),
-('openrouter','google/gemma-3-12b-it',null,0.05,0.15,null,null,null,null,null,null),
-('openrouter','google/gemma-3-27b-it',null,0.08,0.35,0.04,null,null,null,null,null),
-('openrouter','google/gemma-3-4b-it',null,0.04,0.05,0.02,null,null,null,null,null),
-('openrouter','google/gemma-3n-e4b-it',null,0.06,0.12,null,null,null,null,null,null),
-('openrouter','google/gemma-4-26b-a4b-it',null,0.15,0.6,0.0425,null,null,null,null,null),
-('openrouter','google/gemma-4-31b-it',null,0.15,0.4,0.06,null,null,null,null,null),
-('openrouter','google/palm-2-chat-bison',null,1,2,null,null,null,null,null,null),
-('openrouter','google/palm-2-codechat-bison',null,1,2,null,null,null,null,null,null),
-('openrouter','gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null),
-('openrouter','gpt-4-1106-preview',null,10,30,null,null,null,null,null,null),
-('openrouter','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null),
-('openrouter','gpt-4o:extended',null,6,18,null,null,null,null,null,null),
-('openrouter','grok-2-1212',null,2,10,null,null,null,null,null,null),
-('openrouter','grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
-('openrouter','grok-3',null,3,15,0.75,null,null,null,null,null),
-('openrouter','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null),
-('openrouter','grok-beta',null,5,15,null,null,null,null,null,null),
-('openrouter','grok-vision-beta',null,5,15,null,null,null,null,null,null),
-('openrouter','gryphe/mythomax-l2-13b',null,0.08,0.11,null,null,null,null,null,null),
-('openrouter','hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null),
-('openrouter','heygen/heygen-decision-1',null,0.14,0,null,null,null,null,null,null),
-('openrouter','heygen/heygen-decision-1-turbo',null,0.09,0,null,null,null,null,null,null),
-('openrouter','ibm-granite/granite-4.0-h-micro',null,0.017,0.112,null,null,null,null,null,null),
-('openrouter','ibm-granite/granite-4.1-8b',null,0.05,0.1,null,null,null,null,null,null),
-('openrouter','ibm-granite/granite-4.2-8b',null,0.06,0.15,0.015,null,null,null,null,null),
-('openrouter','inception/mercury-2',null,0.25,0.75,0.025,null,null,null,null,null),
-('openrouter','inception/mercury-2.5',null,0.04,0.15,0.004,null,null,null,null,null),
-('openrouter','inception/mercury-3',null,0.1,0.35,0.01,null,null,null,null,null),
-('openrouter','inclusionai/ling-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null),
-('openrouter','inclusionai/ling-2.6-flash',null,0.01,0.03,0.002,null,null,null,null,null),
-('openrouter','inclusionai/ling-3.0-flash',null,0.021,0.063,0.0042,null,null,null,null,null),
-('openrouter','inclusionai/ling-3.0-flash-vl',null,0.06,0.18,0.012,null,null,null,null,null),
-('openrouter','inclusionai/ling-3.0-tiny',null,0.015,0.045,0.003,null,null,null,null,null),
-('openrouter','inclusionai/ling-3.1-flash',null,0.045,0.135,0.009,null,null,null,null,null),
-('openrouter','inclusionai/ling-3.2-air',null,0.5,1,0.05,null,null,null,null,null),
-('openrouter','inclusionai/ring-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null),
-('openrouter','inference-net/schematron-v2-small',null,0.05,0.23,null,null,null,null,null,null),
-('openrouter','inference-net/schematron-v2-turbo',null,0.03,0.15,null,null,null,null,null,null),
-('openrouter','infermatic/mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','inflection/inflection-3-pi',null,2.5,10,null,null,null,null,null,null),
-('openrouter','inflection/inflection-3-productivity',null,2.5,10,null,null,null,null,null,null),
-('openrouter','jamba-1.6-large',null,2,8,null,null,null,null,null,null),
-('openrouter','jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null),
-('openrouter','jaredpalmer/kev-4b',null,0.042,0,null,null,null,null,null,null),
-('openrouter','jondurbin/airoboros-l2-70b',null,0.5,0.5,null,null,null,null,null,null),
-('openrouter','kwaipilot/kat-coder-pro-v2',null,0.3,1.2,0.06,null,null,null,null,null),
-('openrouter','l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null),
-('openrouter','latitudegames/wayfarer-large-70b-llama-3.3',
- null,0.8,0.9,null,null,null,null,null,null),
-('openrouter','lfm-3b',null,0.02,0.02,null,null,null,null,null,null),
-('openrouter','lfm-40b',null,0.15,0.15,null,null,null,null,null,null),
-('openrouter','lfm-7b',null,0.01,0.01,null,null,null,null,null,null),
-('openrouter','liquid/d1-ultra',null,0.042,0,null,null,null,null,null,null),
-('openrouter','liquid/d1.2',null,0.02,0,null,null,null,null,null,null),
-('openrouter','liquid/d1.2-ultra',null,0.042,0,null,null,null,null,null,null),
-('openrouter','liquid/d1.3-ultra',null,0.042,0,null,null,null,null,null,null),
-('openrouter','liquid/lfm-2-24b-a2b',null,0.03,0.12,null,null,null,null,null,null),
-('openrouter','liquid/lfm-2.5-2.6b',null,0.35,0.5,0.04,null,null,null,null,null),
-('openrouter','liquid/lfm-2.5-24b-a2b',null,0.05,0.7,0.025,null,null,null,null,null),
-('openrouter','liquid/lfm-3-1.7b',null,0.08,0.2,0.02,null,null,null,null,null),
-('openrouter','liquid/lfm-3b',null,0.02,0.02,null,null,null,null,null,null),
-('openrouter','liquid/lfm-40b',null,0.15,0.15,null,null,null,null,null,null),
-('openrouter','liquid/lfm-7b',null,0.01,0.01,null,null,null,null,null,null),
-('openrouter','llama-3-lumimaid-70b',null,4,6,null,null,null,null,null,null),
-('openrouter','llama-3-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null),
-('openrouter','llama-3.1-405b',null,2,2,null,null,null,null,null,null),
-('openrouter','llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null),
-('openrouter','llama-3.1-lumimaid-70b',null,2.5,3,null,null,null,null,null,null),
-('openrouter','llama-3.1-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null),
-('openrouter','llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null),
-('openrouter','llama-3.1-nemotron-ultra-253b-v1',null,0.6,1.8,null,null,null,null,null,null),
-('openrouter','llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,null),
-('openrouter','llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','llama-3.2-90b-vision-instruct',null,1.2,1.2,null,null,null,null,null,null),
-('openrouter','llama-3.3-nemotron-super-49b-v1',null,0.13,0.4,null,null,null,null,null,null),
-('openrouter','llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null),
-('openrouter','llemma_7b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','maestro-reasoning',null,0.9,3.3,null,null,null,null,null,null),
-('openrouter','magistral-medium-2506',null,2,5,null,null,null,null,null,null),
-('openrouter','magistral-small-2506',null,0.5,1.5,null,null,null,null,null,null),
-('openrouter','magnum-72b',null,4,6,null,null,null,null,null,null),
-('openrouter','magnum-v2-72b',null,3,3,null,null,null,null,null,null),
-('openrouter','mancer/weaver',null,0.4,0.75,null,null,null,null,null,null),
-('openrouter','meituan/longcat-2.0',null,0.3,1.2,0.006,null,null,null,null,null),
-('openrouter','mercury-coder-small-beta',null,0.25,1,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-2-13b-chat',null,0.22,0.22,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-2-70b-chat',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3-70b-instruct',null,0.3,0.4,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3-8b-instruct',null,0.03,0.06,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.1-405b',null,2,2,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.1-70b-instruct',null,0.72,0.72,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.1-8b-instruct',null,0.05,0.08,0.025,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.2-11b-vision-instruct',
- null,0.049,0.049,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.2-1b-instruct',null,0.027,0.201,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.2-3b-instruct',null,0.0509,0.335,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.2-90b-vision-instruct',
- null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-3.3-70b-instruct',null,0.59,0.79,0.295,null,null,null,null,null),
-('openrouter','meta-llama/llama-4-maverick',null,0.35,1,0.17,null,null,null,null,null),
-('openrouter','meta-llama/llama-4-scout',null,0.1,0.3,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-guard-3-8b',null,0.02,0.06,null,null,null,null,null,null),
-('openrouter','meta-llama/llama-guard-4-12b',null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','meta/muse-ember',null,0.1,0.5,0.004,0.125,null,null,null,null),
-('openrouter','meta/muse-ember-1.1',null,0.07,0.35,0.002,null,null,2.5,null,null),
-('openrouter','meta/muse-glimmer-30b',null,0.3,1.2,0.04,null,null,null,null,null),
-('openrouter','meta/muse-glimmer-30b:batch',null,0.24,0.96,0.032,null,null,null,null,null),
-('openrouter','meta/muse-spark-1.1',null,1.25,4.25,0.15,null,null,2.5,null,null),
-('openrouter','meta/muse-spark-1.2',null,1.25,4.25,0.15,null,null,2.5,null,null),
-('openrouter','meta/muse-spark-1.2-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null),
-('openrouter','meta/muse-spark-1.3',null,1.25,4.25,0.15,null,null,2.5,null,null),
-('openrouter','meta/muse-spark-1.3-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null),
-('openrouter','meta/muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null),
-('openrouter','meta/muse-wonder',null,4,20,0.2,null,null,2.5,null,null),
-('openrouter','microsoft/microsoft-decision-1',null,0.042,0,null,null,null,null,null,null),
-('openrouter','microsoft/microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null),
-('openrouter','microsoft/phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null),
-('openrouter','microsoft/phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','microsoft/phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','microsoft/phi-4',null,0.07,0.14,null,null,null,null,null,null),
-('openrouter','microsoft/phi-4-mini-instruct',null,0.08,0.35,null,null,null,null,null,null),
-('openrouter','microsoft/phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null),
-('openrouter','microsoft/wizardlm-2-7b',null,0.07,0.07,null,null,null,null,null,null),
-('openrouter','microsoft/wizardlm-2-8x22b',null,0.62,0.62,null,null,null,null,null,null),
-('openrouter','midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null),
-('openrouter','minimax-m1:extended',null,0.55,2.2,null,null,null,null,null,null),
-('openrouter','minimax/minimax-01',null,0.2,1.1,null,null,null,null,null,null),
-('openrouter','minimax/minimax-m1',null,0.55,2.2,null,null,null,null,null,null),
-('openrouter','minimax/minimax-m2',null,0.255,1.02,0.03,null,null,null,null,null),
-('openrouter','minimax/minimax-m2-her',null,0.3,1.2,0.03,null,null,null,null,null),
-('openrouter','minimax/minimax-m2.1',null,0.3,1.2,0.03,null,null,null,null,null),
-('openrouter','minimax/minimax-m2.5',null,0.295,1.2,0.06,null,null,null,null,null),
-('openrouter','minimax/minimax-m2.7',null,0.27,1.08,0.054,null,null,null,null,null),
-('openrouter','minimax/minimax-m3',null,0.3,1.2,0.06,null,null,null,null,null),
-('openrouter','minimax/minimax-m3.1-flash',null,0.15,0.6,0.015,null,null,null,null,null),
-('openrouter','minimax/minimax-m3:batch',null,0.224,0.88,0.0448,null,null,null,null,null),
-('openrouter','minimax/minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null),
-('openrouter','ministral-3b',null,0.04,0.04,null,null,null,null,null,null),
-('openrouter','ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','mistral-7b-instruct',null,0.028,0.054,null,null,null,null,null,null),
-('openrouter','mistral-7b-instruct-v0.1',null,0.11,0.19,null,null,null,null,null,null),
-('openrouter','mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','mistral-medium',null,2.75,8.1,null,null,null,null,null,null),
-('openrouter','mistral-small',null,0.2,0.6,null,null,null,null,null,null),
-('openrouter','mistral-tiny',null,0.25,0.25,null,null,null,null,null,null),
-('openrouter','mistral/ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','mistralai/codestral-2501',null,0.3,0.9,null,null,null,null,null,null),
-('openrouter','mistralai/codestral-2508',null,0.3,0.9,0.03,null,null,null,null,null),
-('openrouter','mistralai/codestral-2508:batch',null,0.15,0.45,0.015,null,null,null,null,null),
-('openrouter','mistralai/codestral-mamba',null,0.25,0.25,null,null,null,null,null,null),
-('openrouter','mistralai/devstral-2512',null,0.4,2,0.04,null,null,null,null,null),
-('openrouter','mistralai/ministral-14b-2512',null,0.2,0.2,0.02,null,null,null,null,null),
-('openrouter','mistralai/ministral-3b',null,0.04,0.04,null,null,null,null,null,null),
-('openrouter','mistralai/ministral-3b-2512',null,0.1,0.1,0.01,null,null,null,null,null),
-('openrouter','mistralai/ministral-8b',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','mistralai/ministral-8b-2512',null,0.15,0.15,0.015,null,null,null,null,null),
-('openrouter','mistralai/ministral-8b-2512:batch',null,0.075,0.075,0.0075,null,null,null,null,null),
-('openrouter','mistralai/mistral-7b-instruct',null,0.029,0.059,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-7b-instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-large',null,2,6,0.2,null,null,null,null,null),
-('openrouter','mistralai/mistral-large-2512',null,0.5,1.5,0.05,null,null,null,null,null),
-('openrouter','mistralai/mistral-large-2512:batch',null,0.25,0.75,0.025,null,null,null,null,null),
-('openrouter','mistralai/mistral-large-4-0',null,0.7,2.1,0.07,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium',null,2.75,8.1,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium-3',null,0.4,2,0.04,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium-3-5',null,1.5,7.5,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium-3-5:batch',null,0.75,3.75,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium-3.1',null,0.4,2,0.04,null,null,null,null,null),
-('openrouter','mistralai/mistral-medium-3.1:batch',null,0.2,1,0.02,null,null,null,null,null),
-('openrouter','mistralai/mistral-nemo',null,0.15,0.15,0.015,null,null,null,null,null),
-('openrouter','mistralai/mistral-saba',null,0.2,0.6,0.02,null,null,null,null,null),
-('openrouter','mistralai/mistral-small',null,0.2,0.6,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-small-24b-instruct-2501',
- null,0.05,0.08,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-small-2603',null,0.15,0.6,0.015,null,null,null,null,null),
-('openrouter','mistralai/mistral-small-2603:batch',null,0.075,0.3,0.0075,null,null,null,null,null),
-('openrouter','mistralai/mistral-small-3.1-24b-instruct',
- null,0.351,0.555,null,null,null,null,null,null),
-('openrouter','mistralai/mistral-small-3.2-24b-instruct',
- null,0.1,0.3,0.01,null,null,null,null,null),
-('openrouter','mistralai/mistral-tiny',null,0.25,0.25,null,null,null,null,null,null),
-('openrouter','mistralai/mixtral-8x22b-instruct',null,2,6,0.2,null,null,null,null,null),
-('openrouter','mistralai/mixtral-8x7b-instruct',null,0.24,0.24,null,null,null,null,null,null),
-('openrouter','mistralai/pixtral-12b',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','mistralai/pixtral-large-2411',null,2,6,null,null,null,null,null,null),
-('openrouter','mistralai/voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null),
-('openrouter','mixtral-8x7b-instruct',null,0.08,0.24,null,null,null,null,null,null),
-('openrouter','mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','moondream/moondream3-preview',null,0.3,2.5,null,null,null,null,null,null),
-('openrouter','moondream/moondream3.1-9b-a2b',null,0.3,2.5,null,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2',null,0.57,2.3,null,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2-0905',null,0.6,2.5,null,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2-thinking',null,0.6,2.5,0.15,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2.5',null,0.532,3.325,0.209,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2.6',null,0.95,4,0.16,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k2.7-code',null,0.95,4,0.19,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k3',null,3,15,0.3,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k3.1-pro',null,2,10,0.2,null,null,null,null,null),
-('openrouter','moonshotai/kimi-k3:batch',null,0.917,6,0.226,null,null,null,null,null),
-('openrouter','morph/morph-v3-fast',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','morph/morph-v3-fast:batch',null,0.4,0.6,null,null,null,null,null,null),
-('openrouter','morph/morph-v3-large',null,0.9,1.9,null,null,null,null,null,null),
-('openrouter','morph/morph-v3-large:batch',null,0.45,0.95,null,null,null,null,null,null),
-('openrouter','morph/reflex',null,0.042,0,0.002,null,null,null,null,null),
-('openrouter','mythalion-13b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-max',null,0.06,0,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-max-finance',null,0.06,0,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-v1.5',null,0.04,0,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-v2.0',null,0.06,0,null,null,null,null,null,null),
-('openrouter','neversleep/llama-3-lumimaid-70b',null,3.375,4.5,null,null,null,null,null,null),
-('openrouter','neversleep/llama-3-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null),
-('openrouter','neversleep/llama-3.1-lumimaid-70b',null,1.5,2.25,null,null,null,null,null,null),
-('openrouter','neversleep/llama-3.1-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null),
-('openrouter','neversleep/noromaid-20b',null,0.75,1.5,null,null,null,null,null,null),
-('openrouter','nex-agi/nex-n2.5-mini',null,0.025,0.1,0.0025,null,null,null,null,null),
-('openrouter','nex-agi/nex-n2.5-pro',null,0.075,0.25,0.015,null,null,null,null,null),
-('openrouter','noromaid-20b',null,1.25,2,null,null,null,null,null,null),
-('openrouter','nothingiisreal/mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,null),
-('openrouter','nousresearch/hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null),
-('openrouter','nousresearch/hermes-3-llama-3.1-405b',null,1,1,null,null,null,null,null,null),
-('openrouter','nousresearch/hermes-3-llama-3.1-70b',null,0.7,0.7,null,null,null,null,null,null),
-('openrouter','nousresearch/hermes-4-405b',null,1,3,0.2,null,null,null,null,null),
-('openrouter','nousresearch/hermes-4-70b',null,0.13,0.4,null,null,null,null,null,null),
-('openrouter','nousresearch/nous-hermes-2-mixtral-8x7b-dpo',
- null,0.6,0.6,null,null,null,null,null,null),
-('openrouter','nousresearch/nous-hermes-llama2-13b',null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','nvidia/llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null),
-('openrouter','nvidia/llama-3.3-nemotron-super-49b-v1.5',
- null,0.4,0.4,null,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3-nano-30b-a3b',null,0.06,0.24,0.012,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3-super-120b-a12b',null,0.08,0.45,null,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3-ultra-550b-a55b',null,0.6,2.4,0.12,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3.5-content-safety',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3.5-lightning',null,0.05,0.2,0.01,null,null,null,null,null),
-('openrouter','nvidia/nemotron-3.5-super-vl',null,0.15,0.5,0.02,null,null,null,null,null),
-('openrouter','nvidia/nemotron-nano-9b-v2',null,0.04,0.16,null,null,null,null,null,null),
-('openrouter','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null),
-('openrouter','openai/chatgpt-4o-latest',null,5,15,null,null,null,null,null,null),
-('openrouter','openai/codex-mini',null,1.5,6,0.375,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo',null,0.5,1.5,null,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo-0613',null,1,2,null,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo-16k',null,3,4,null,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo-instruct',null,1.5,2,null,null,null,null,null,null),
-('openrouter','openai/gpt-3.5-turbo:batch',null,0.25,0.75,null,null,null,null,null,null),
-('openrouter','openai/gpt-4',null,30,60,null,null,null,null,null,null),
-('openrouter','openai/gpt-4-1106-preview',null,10,30,null,null,null,null,null,null),
-('openrouter','openai/gpt-4-32k',null,60,120,null,null,null,null,null,null),
-('openrouter','openai/gpt-4-turbo',null,10,30,null,null,null,null,null,null),
-('openrouter','openai/gpt-4-turbo:batch',null,5,15,null,null,null,null,null,null),
-('openrouter','openai/gpt-4.1',null,2,8,0.5,null,null,null,null,null),
-('openrouter','openai/gpt-4.1-mini',null,0.4,1.6,0.1,null,null,null,null,null),
-('openrouter','openai/gpt-4.1-mini:batch',null,0.2,0.8,0.05,null,null,null,null,null),
-('openrouter','openai/gpt-4.1-nano',null,0.1,0.4,0.03,null,null,null,null,null),
-('openrouter','openai/gpt-4.1-nano:batch',null,0.05,0.2,0.0125,null,null,null,null,null),
-('openrouter','openai/gpt-4.1:batch',null,1,4,0.25,null,null,null,null,null),
-('openrouter','openai/gpt-4.5-preview',null,75,150,null,null,null,null,null,null),
-('openrouter','openai/gpt-4o',null,2.5,10,1.25,null,null,null,null,null),
-('openrouter','openai/gpt-4o-2024-05-13',null,5,15,null,null,null,null,null,null),
-('openrouter','openai/gpt-4o-mini',null,0.15,0.6,0.075,null,null,null,null,null),
-('openrouter','openai/gpt-4o-mini-search-preview',null,0.15,0.6,null,null,null,null,null,null),
-('openrouter','openai/gpt-4o-mini:batch',null,0.075,0.3,0.0375,null,null,null,null,null),
-('openrouter','openai/gpt-4o-search-preview',null,2.5,10,null,null,null,null,null,null),
-('openrouter','openai/gpt-4o:batch',null,1.25,5,0.625,null,null,null,null,null),
-('openrouter','openai/gpt-4o:extended',null,6,18,null,null,null,null,null,null),
-('openrouter','openai/gpt-5',null,1.25,10,0.125,null,null,null,null,null),
-('openrouter','openai/gpt-5-image',null,10,10,1.25,null,null,null,null,null),
-('openrouter','openai/gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null),
-('openrouter','openai/gpt-5-mini',null,0.25,2,0.025,null,null,null,null,null),
-('openrouter','openai/gpt-5-mini:batch',null,0.125,1,0.0125,null,null,null,null,null),
-('openrouter','openai/gpt-5-nano',null,0.05,0.4,0.005,null,null,null,null,null),
-('openrouter','openai/gpt-5-nano:batch',null,0.025,0.2,0.0025,null,null,null,null,null),
-('openrouter','openai/gpt-5-pro',null,15,120,null,null,null,null,null,null),
-('openrouter','openai/gpt-5-pro:batch',null,7.5,60,null,null,null,null,null,null),
-('openrouter','openai/gpt-5.1',null,1.25,10,0.125,null,null,null,null,null),
-('openrouter','openai/gpt-5.1-codex-mini',null,0.25,2,0.03,null,null,null,null,null),
-('openrouter','openai/gpt-5.1:batch',null,0.625,5,0.0625,null,null,null,null,null),
-('openrouter','openai/gpt-5.2',null,1.75,14,0.175,null,null,null,null,null),
-('openrouter','openai/gpt-5.2-pro',null,21,168,null,null,null,null,null,null),
-('openrouter','openai/gpt-5.2-pro:batch',null,10.5,84,null,null,null,null,null,null),
-('openrouter','openai/gpt-5.2:batch',null,0.875,7,0.0875,null,null,null,null,null),
-('openrouter','openai/gpt-5.3-chat',null,1.75,14,0.175,null,null,null,null,null),
-('openrouter','openai/gpt-5.3-codex',null,1.75,14,0.175,null,null,null,null,null),
-('openrouter','openai/gpt-5.4',null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}'),
-('openrouter','openai/gpt-5.4-image-2',null,8,15,2,null,null,null,null,null),
-('openrouter','openai/gpt-5.4-mini',null,0.75,4.5,0.075,null,null,null,null,null),
-('openrouter','openai/gpt-5.4-mini:batch',null,0.375,2.25,0.0375,null,null,null,null,null),
-('openrouter','openai/gpt-5.4-nano',null,0.2,1.25,0.02,null,null,null,null,null),
-('openrouter','openai/gpt-5.4-nano:batch',null,0.1,0.625,0.01,null,null,null,null,null),
-('openrouter','openai/gpt-5.4-pro',
- null,30,180,null,null,null,null,272000,'{60,270,null,null,null}'),
-('openrouter','openai/gpt-5.4-pro:batch',
- null,15,90,null,null,null,null,272000,'{30,135,null,null,null}'),
-('openrouter','openai/gpt-5.4:batch',
- null,1.25,7.5,0.125,null,null,null,272000,'{2.5,11.25,0.25,null,null}'),
-('openrouter','openai/gpt-5.5',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}'),
-('openrouter','openai/gpt-5.5-pro',
- null,30,180,null,null,null,null,272000,'{60,270,null,null,null}'),
-('openrouter','openai/gpt-5.5-pro:batch',
- null,15,90,null,null,null,null,272000,'{30,135,null,null,null}'),
-('openrouter','openai/gpt-5.5:batch',
- null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}'),
-('openrouter','openai/gpt-5.6-luna',
- null,0.2,1.2,0.02,0.25,null,null,272000,'{0.4,1.8,0.04,0.5,null}'),
-('openrouter','openai/gpt-5.6-luna-pro',
- null,0.2,1.2,0.02,0.25,null,null,272000,'{0.4,1.8,0.04,0.5,null}'),
-('openrouter','openai/gpt-5.6-luna-pro:batch',
- null,0.1,0.6,0.01,0.125,null,null,272000,'{0.2,0.9,0.02,0.25,null}'),
-('openrouter','openai/gpt-5.6-luna:batch',
- null,0.1,0.6,0.01,0.125,null,null,272000,'{0.2,0.9,0.02,0.25,null}'),
-('openrouter','openai/gpt-5.6-sol',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}'),
-('openrouter','openai/gpt-5.6-sol-pro',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}'),
-('openrouter','openai/gpt-5.6-sol-pro:batch',
- null,2.5,15,0.25,3.125,null,null,272000,'{5,22.5,0.5,6.25,null}'),
-('openrouter','openai/gpt-5.6-sol:batch',
- null,2.5,15,0.25,3.125,null,null,272000,'{5,22.5,0.5,6.25,null}'),
-('openrouter','openai/gpt-5.6-terra',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
-('openrouter','openai/gpt-5.6-terra-pro',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
-('openrouter','openai/gpt-5.6-terra-pro:batch',
- null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}'),
-('openrouter','openai/gpt-5.6-terra:batch',null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}'),
-('openrouter','openai/gpt-5:batch',null,0.625,5,0.0625,null,null,null,null,null),
-('openrouter','openai/gpt-6-astra',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
-('openrouter','openai/gpt-6-astra-pro:batch',
- null,5,25,0.5,6.25,null,null,272000,'{10,37.5,1,12.5,null}'),
-('openrouter','openai/gpt-6-astra:batch',
- null,5,25,0.5,6.25,null,null,272000,'{10,37.5,1,12.5,null}'),
-('openrouter','openai/gpt-6-luna',
- null,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}'),
-('openrouter','openai/gpt-6-luna-decisions',null,0.1,0,null,null,null,null,null,null),
-('openrouter','openai/gpt-6-luna:batch',
- null,0.05,0.25,0.005,0.0625,null,10,272000,'{0.1,0.375,0.01,0.125,null}'),
-('openrouter','openai/gpt-6-sol',null,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}'),
-('openrouter','openai/gpt-6-sol:batch',null,1,5,0.1,1.25,null,10,272000,'{2,7.5,0.2,2.5,null}'),
-('openrouter','openai/gpt-6.1-sol',null,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}'),
-('openrouter','openai/gpt-6.1-sol:batch',null,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}'),
-('openrouter','openai/gpt-6.1-terra',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}'),
-('openrouter','openai/gpt-6.1-terra-pro:batch',
- null,0.5,2.5,0.025,0.625,null,null,272000,'{1,3.75,0.05,1.25,null}'),
-('openrouter','openai/gpt-6.1-terra:batch',
- null,0.5,2.5,0.025,0.625,null,null,272000,'{1,3.75,0.05,1.25,null}'),
-('openrouter','openai/gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}'),
-('openrouter','openai/gpt-6.3-astra:batch',null,4,20,0.2,5,null,10,272000,'{8,30,0.4,10,null}'),
-('openrouter','openai/gpt-audio',null,2.5,10,null,null,null,null,null,null),
-('openrouter','openai/gpt-audio-mini',null,0.6,2.4,null,null,null,null,null,null),
-('openrouter','openai/gpt-chat-latest',null,5,30,0.5,null,null,null,null,null),
-('openrouter','openai/gpt-oss-120b',null,0.1,0.5,null,null,null,null,null,null),
-('openrouter','openai/gpt-oss-120b:batch',null,0.0296,0.136,null,null,null,null,null,null),
-('openrouter','openai/gpt-oss-20b',null,0.03,0.14,0.009,null,null,null,null,null),
-('openrouter','openai/gpt-oss-20b:batch',null,0.024,0.112,null,null,null,null,null,null),
-('openrouter','openai/gpt-oss-safeguard-20b',null,0.075,0.3,0.0375,null,null,null,null,null),
-('openrouter','openai/o1',null,15,60,7.5,null,null,null,null,null),
-('openrouter','openai/o1-mini',null,1.1,4.4,null,null,null,null,null,null),
-('openrouter','openai/o1-pro',null,150,600,null,null,null,null,null,null),
-('openrouter','openai/o3',null,2,8,0.5,null,null,null,null,null),
-('openrouter','openai/o3-deep-research',null,10,40,2.5,null,null,null,null,null),
-('openrouter','openai/o3-mini',null,1.1,4.4,0.55,null,null,null,null,null),
-('openrouter','openai/o3-mini:batch',null,0.55,2.2,0.275,null,null,null,null,null),
-('openrouter','openai/o3-pro',null,20,80,null,null,null,null,null,null),
-('openrouter','openai/o3:batch',null,1,4,0.25,null,null,null,null,null),
-('openrouter','openai/o4-mini',null,1.1,4.4,0.275,null,null,null,null,null),
-('openrouter','openai/o4-mini-deep-research',null,2,8,0.5,null,null,null,null,null),
-('openrouter','openai/o4-mini:batch',null,0.55,2.2,0.1375,null,null,null,null,null),
-('openrouter','openchat/openchat-7b',null,0.07,0.07,null,null,null,null,null,null),
-('openrouter','openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null),
-('openrouter','particle-ai/particle-1',null,0.05,0.5,0.003,null,null,null,null,null),
-('openrouter','perceptron/perceptron-mk1',null,0.15,1.5,null,null,null,null,null,null),
-('openrouter','perceptron/perceptron-mk1.5',null,0.15,1.5,null,null,null,null,null,null),
-('openrouter','perplexity/llama-3.1-sonar-large-128k-online',
- null,1,1,null,null,null,null,null,null),
-('openrouter','perplexity/llama-3.1-sonar-small-128k-online',
- null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','perplexity/pplx-decider-flash-v1.2',null,0.01,0,null,null,null,null,null,null),
-('openrouter','perplexity/pplx-decider-v1-27b',null,0.04,0,null,null,null,null,null,null),
-('openrouter','perplexity/pplx-decider-v1.1-27b',null,0.02,0,null,null,null,null,null,null),
-('openrouter','perplexity/pplx-decider-v1.2',null,0.02,0,null,null,null,null,null,null),
-('openrouter','perplexity/r1-1776',null,2,8,null,null,null,null,null,null),
-('openrouter','perplexity/sonar',null,1,1,null,null,null,null,null,null),
-('openrouter','perplexity/sonar-deep-research',null,2,8,null,null,null,null,null,null),
-('openrouter','perplexity/sonar-pro',null,3,15,null,null,null,null,null,null),
-('openrouter','perplexity/sonar-pro-search',null,3,15,null,null,null,null,null,null),
-('openrouter','perplexity/sonar-reasoning',null,1,5,null,null,null,null,null,null),
-('openrouter','perplexity/sonar-reasoning-pro',null,2,8,null,null,null,null,null,null),
-('openrouter','phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null),
-('openrouter','phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null),
-('openrouter','phi-4-reasoning-plus',null,0.07,0.35,null,null,null,null,null,null),
-('openrouter','pixtral-12b',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','pixtral-large-2411',null,2,6,null,null,null,null,null,null),
-('openrouter','poolside/laguna-s-2.1',null,0.09,0.18,0.009,null,null,null,null,null),
-('openrouter','poolside/laguna-xs-2.1',null,0.06,0.12,0.03,null,null,null,null,null),
-('openrouter','prime-intellect/intellect-3',null,0.2,1.1,null,null,null,null,null,null),
-('openrouter','prism-ml/ternary-bonsai-2-27b',null,0.075,0.5,0.0375,null,null,null,null,null),
-('openrouter','prism-ml/ternary-bonsai-2-9b',null,0.08,0.13,0.04,null,null,null,null,null),
-('openrouter','pygmalionai/mythalion-13b',null,0.5625,1.125,null,null,null,null,null,null),
-('openrouter','qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','qwen-max',null,1.6,6.4,0.64,null,null,null,null,null),
-('openrouter','qwen-turbo',null,0.05,0.2,0.02,null,null,null,null,null),
-('openrouter','qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null),
-('openrouter','qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2.5-72b-instruct',null,0.36,0.4,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2.5-7b-instruct',null,0.1,0.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2.5-coder-32b-instruct',null,0.66,1,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2.5-vl-72b-instruct',null,0.6,0.6,null,null,null,null,null,null),
-('openrouter','qwen/qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen-max',null,1.6,6.4,null,null,null,null,null,null),
-('openrouter','qwen/qwen-plus',
- null,0.26,0.78,0.052,0.325,null,null,256000,'{0.78,2.34,0.156,0.975,null}'),
-('openrouter','qwen/qwen-plus-2025-07-28',null,0.26,0.78,null,null,null,null,null,null),
-('openrouter','qwen/qwen-plus-2025-07-28:thinking',null,0.26,0.78,null,0.325,null,null,null,null),
-('openrouter','qwen/qwen-turbo',null,0.05,0.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null),
-('openrouter','qwen/qwen2.5-coder-7b-instruct',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','qwen/qwen2.5-vl-72b-instruct',null,0.8,1,0.4,null,null,null,null,null),
-('openrouter','qwen/qwen3-14b',null,0.1,0.22,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-235b-a22b',null,0.13,0.6,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-235b-a22b-2507',null,0.09,0.55,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-235b-a22b-thinking-2507',null,0.45,3.5,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-30b-a3b',null,0.12,0.5,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-30b-a3b-instruct-2507',null,0.09,0.3,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-30b-a3b-thinking-2507',null,0.08,0.4,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-32b',null,0.14,0.4,0.09,null,null,null,null,null),
-('openrouter','qwen/qwen3-8b',null,0.035,0.138,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-coder',null,0.3,1,0.1,null,null,null,null,null),
-('openrouter','qwen/qwen3-coder-30b-a3b-instruct',null,0.07,0.28,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-coder-next',null,0.12,0.8,0.07,null,null,null,null,null),
-('openrouter','qwen/qwen3-coder-plus',null,0.65,3.25,0.13,0.8125,null,null,null,null),
-('openrouter','qwen/qwen3-max',null,1.2,6,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-max-thinking',null,0.78,3.9,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-next-80b-a3b-instruct',null,0.09,1.1,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-next-80b-a3b-thinking',null,0.15,1.2,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-235b-a22b-instruct',null,0.21,1.9,0.1,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-235b-a22b-thinking',null,0.26,2.6,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-30b-a3b-instruct',null,0.2,0.7,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-30b-a3b-thinking',null,0.29,1,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-32b-instruct',null,0.104,0.416,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-8b-instruct',null,0.25,0.75,0.12,null,null,null,null,null),
-('openrouter','qwen/qwen3-vl-8b-thinking',null,0.117,1.365,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-122b-a10b',null,0.26,2.08,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-27b',null,0.195,1.56,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-35b-a3b',null,0.1625,1.3,0.05,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-397b-a17b',null,0.39,2.34,0.3,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-9b',null,0.1,0.15,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-flash-02-23',null,0.065,0.26,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.5-plus-02-15',
- null,0.26,1.56,null,null,null,null,256000,'{0.325,1.95,null,null,null}'),
-('openrouter','qwen/qwen3.5-plus-20260420',
- null,0.3,1.8,null,0.375,null,null,256000,'{0.375,2.25,null,0.46875,null}'),
-('openrouter','qwen/qwen3.6-27b',null,0.45,2.7,0.025,null,null,null,null,null),
-('openrouter','qwen/qwen3.6-35b-a3b',null,0.1,0.95,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.6-flash',
- null,0.1875,1.125,null,0.234375,null,null,256000,'{0.75,3,null,0.9375,null}'),
-('openrouter','qwen/qwen3.6-max-preview',null,1.04,6.24,null,1.3,null,null,null,null),
-('openrouter','qwen/qwen3.6-plus',
- null,0.325,1.95,null,0.40625,null,null,256000,'{1.3,3.9,null,1.625,null}'),
-('openrouter','qwen/qwen3.7-max',null,1.475,4.425,0.295,1.84375,null,null,null,null),
-('openrouter','qwen/qwen3.7-plus',
- null,0.32,1.28,0.064,0.4,null,null,256000,'{0.96,3.84,0.192,1.2,null}'),
-('openrouter','qwen/qwen3.7-plus:batch',null,0.23,0.92,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.8-2.4t-a95b',null,2,6,0.25,2.5,null,null,null,null),
-('openrouter','qwen/qwen3.8-27b',null,0.425,2.55,0.085,0.53125,null,null,null,null),
-('openrouter','qwen/qwen3.8-27b:batch',null,0.16,2,0.04,0.2,null,null,null,null),
-('openrouter','qwen/qwen3.8-flash',null,0.15,0.47,0.016,null,null,null,null,null),
-('openrouter','qwen/qwen3.8-max-0902',null,2,6,0.25,null,null,null,null,null),
-('openrouter','qwen/qwen3.8-max-prime',null,4,12,0.5,null,null,null,null,null),
-('openrouter','qwen/qwen3.8-omni-flash',null,0.15,0.47,0.016,null,null,null,null,null),
-('openrouter','qwen/qwen4-35b-a3b',null,0.06,0.36,0.003,null,null,null,null,null),
-('openrouter','qwen/qwq-32b',null,0.15,0.2,null,null,null,null,null,null),
-('openrouter','qwen/qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null),
-('openrouter','qwq-32b',null,0.15,0.2,null,null,null,null,null,null),
-('openrouter','qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null),
-('openrouter','r1-1776',null,2,8,null,null,null,null,null,null),
-('openrouter','raifle/sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null),
-('openrouter','reflection/beam-1.0-501b-a23b',null,0.4,1.2,0.04,null,null,null,null,null),
-('openrouter','rekaai/reka-edge',null,0.1,0.1,null,null,null,null,null,null),
-('openrouter','rekaai/reka-flash-3',null,0.1,0.2,null,null,null,null,null,null),
-('openrouter','relace/relace-apply-3',null,0.85,1.25,null,null,null,null,null,null),
-('openrouter','relace/relace-search',null,1,3,null,null,null,null,null,null),
-('openrouter','respan/span-01',null,0.02,0,null,null,null,null,null,null),
-('openrouter','respan/span-02',null,0.01,0,null,null,null,null,null,null),
-('openrouter','ricursiveai/ripple-65b-preview',null,0.2,0.6,0.05,null,null,null,null,null),
-('openrouter','sakana/fugu-max',null,2,6,0.25,null,null,null,null,null),
-('openrouter','sakana/fugu-ultra',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}'),
-('openrouter','sakana/sakana-namazu',null,0.95,4,0.15,null,null,null,null,null),
-('openrouter','sao10k/fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','sao10k/l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null),
-('openrouter','sao10k/l3-lunaris-8b',null,0.04,0.05,null,null,null,null,null,null),
-('openrouter','sao10k/l3.1-70b-hanami-x1',null,3,3,null,null,null,null,null,null),
-('openrouter','sao10k/l3.1-euryale-70b',null,0.85,0.85,null,null,null,null,null,null),
-('openrouter','sao10k/l3.3-euryale-70b',null,0.65,0.75,null,null,null,null,null,null),
-('openrouter','scaledown/classify-1',null,0.04,0,null,null,null,null,null,null),
-('openrouter','scaledown/extract',null,0.04,0,null,null,null,null,null,null),
-('openrouter','scaledown/summarize',null,0.04,0,null,null,null,null,null,null),
-('openrouter','scb10x/llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null),
-('openrouter','scb10x/llama3.1-typhoon2-8b-instruct',null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','sonar-reasoning',null,1,5,null,null,null,null,null,null),
-('openrouter','sophosympatheia/midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null),
-('openrouter','sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null),
-('openrouter','spotlight',null,0.18,0.18,null,null,null,null,null,null),
-('openrouter','steelskull/l3.3-electra-r1-70b',null,0.7,0.95,null,null,null,null,null,null),
-('openrouter','stepfun/step-3.5-flash',null,0.1,0.3,0.02,null,null,null,null,null),
-('openrouter','stepfun/step-3.7-flash',null,0.2,1.15,0.04,null,null,null,null,null),
-('openrouter','stepfun/step-5',null,1,2.7,0.1,null,null,null,null,null),
-('openrouter','stepfun/step-5-preview',null,1,2.7,0.1,null,null,null,null,null),
-('openrouter','switchpoint/router',null,0.85,3.4,null,null,null,null,null,null),
-('openrouter','tencent/hunyuan-a13b-instruct',null,0.14,0.57,null,null,null,null,null,null),
-('openrouter','tencent/hy-mt2-1.8b',null,0.044,0.177,null,null,null,null,null,null),
-('openrouter','tencent/hy-mt2-30b-a3b',null,0.074,0.295,null,null,null,null,null,null),
-('openrouter','tencent/hy-mt2-7b',null,0.074,0.295,null,null,null,null,null,null),
-('openrouter','tencent/hy3-preview',null,0.18,0.6,0.06,null,null,null,null,null),
-('openrouter','tencent/hy4',null,0.417,1.2505,0.021,null,null,null,null,null),
-('openrouter','thedrummer/anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null),
-('openrouter','thedrummer/cydonia-24b-v4.1',null,0.3,0.5,0.15,null,null,null,null,null),
-('openrouter','thedrummer/rocinante-12b',null,0.25,0.5,null,null,null,null,null,null),
-('openrouter','thedrummer/skyfall-36b-v2',null,0.55,0.8,0.25,null,null,null,null,null),
-('openrouter','thedrummer/unslopnemo-12b',null,0.4,0.4,null,null,null,null,null,null),
-('openrouter','thinkingmachines/inkling',null,1,4.05,0.17,null,null,null,null,null),
-('openrouter','thinkingmachines/inkling-small',null,0.45,1.2,0.1,null,null,null,null,null),
-('openrouter','thinkingmachines/inkling-small:batch',null,0.36,0.96,0.08,null,null,null,null,null),
-('openrouter','togethercomputer/tev1-4b-experimental',null,0.042,0,null,null,null,null,null,null),
-('openrouter','toppy-m-7b',null,0.8,1.2,null,null,null,null,null,null),
-('openrouter','typesafe/jev-1.13',null,0.042,0,null,null,null,null,null,null),
-('openrouter','typesafe/jev-1.14',null,0.042,0,null,null,null,null,null,null),
-('openrouter','unbiased/pareto-26.10',null,0.8,3.2,0.03,null,null,null,null,null),
-('openrouter','unbiased/pareto-26.9',null,2.5,7.5,0.25,null,null,null,null,null),
-('openrouter','undi95/remm-slerp-l2-13b',null,0.35,0.65,null,null,null,null,null,null),
-('openrouter','undi95/toppy-m-7b',null,0.07,0.07,null,null,null,null,null,null),
-('openrouter','upstage/solar-decide',null,0.05,0,null,null,null,null,null,null),
-('openrouter','upstage/solar-decide-flash',null,0.05,0,null,null,null,null,null,null),
-('openrouter','upstage/solar-mini4',null,0.05,0.2,0.005,null,null,null,null,null),
-('openrouter','upstage/solar-pro-3',null,0.15,0.6,0.015,null,null,null,null,null),
-('openrouter','upstage/solar-pro4',null,0.15,0.6,0.03,null,null,null,null,null),
-('openrouter','valkyrie-49b-v1',null,0.5,0.8,null,null,null,null,null,null),
-('openrouter','virtuoso-medium-v2',null,0.5,0.8,null,null,null,null,null,null),
-('openrouter','writer/palmyra-x5',null,0.6,6,null,null,null,null,null,null),
-('openrouter','x-ai/grok-2-1212',null,2,10,null,null,null,null,null,null),
-('openrouter','x-ai/grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
-('openrouter','x-ai/grok-3-beta',null,3,15,null,null,null,null,null,null),
-('openrouter','x-ai/grok-3-mini-beta',null,0.3,0.5,null,null,null,null,null,null),
-('openrouter','x-ai/grok-4-fast',null,0.2,0.5,0.05,null,null,null,128000,'{0.4,1,null,null,null}'),
-('openrouter','x-ai/grok-4.20',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('openrouter','x-ai/grok-4.20-multi-agent',
- null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('openrouter','x-ai/grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}'),
-('openrouter','x-ai/grok-4.3:batch',null,1,2,0.16,null,null,null,200000,'{2,4,0.32,null,null}'),
-('openrouter','x-ai/grok-4.5',null,2,6,0.3,null,null,null,200000,'{4,12,0.6,null,null}'),
-('openrouter','x-ai/grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
-('openrouter','x-ai/grok-4.6:batch',
- null,1.6,4.8,0.4,null,null,null,200000,'{3.2,9.6,0.8,null,null}'),
-('openrouter','x-ai/grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
-('openrouter','x-ai/grok-4.7:batch',
- null,1.6,4.8,0.4,null,null,null,200000,'{3.2,9.6,0.8,null,null}'),
-('openrouter','x-ai/grok-beta',null,5,15,null,null,null,null,null,null),
-('openrouter','x-ai/grok-build-0.1',null,1,2,0.2,null,null,null,200000,'{2,4,0.4,null,null}'),
-('openrouter','x-ai/grok-code-fast-1',null,0.2,1.5,0.02,null,null,null,null,null),
-('openrouter','x-ai/grok-vision-beta',null,5,15,null,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2-flash',null,0.1,0.3,0.01,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2.5',null,0.4,2,0.08,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2.5-pro',null,0.435,0.87,0.0036,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2.6-flash',null,0.14,0.28,0.0028,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2.6-pro',null,0.435,0.87,0.0036,null,null,null,null,null),
-('openrouter','xiaomi/mimo-v2.6-pro-ultraspeed',null,4.35,8.7,0.036,null,null,null,null,null),
-('openrouter','xwin-lm/xwin-lm-70b',null,3.75,3.75,null,null,null,null,null,null),
-('openrouter','yi-large',null,3,3,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5',null,0.6,2.2,0.11,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5-air',null,0.2,1.1,0.03,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5v',null,0.6,1.8,0.11,null,null,null,null,null),
-('openrouter','z-ai/glm-4.6',null,0.6,2.2,0.11,null,null,null,null,null),
-('openrouter','z-ai/glm-4.6v',null,0.3,0.9,0.05,null,null,null,null,null),
-('openrouter','z-ai/glm-4.7',null,0.6,2.2,0.11,null,null,null,null,null),
-('openrouter','z-ai/glm-4.7-flash',null,0.0605,0.4,0.01,null,null,null,null,null),
-('openrouter','z-ai/glm-5',null,1,3.2,0.2,null,null,null,null,null),
-('openrouter','z-ai/glm-5-turbo',null,1.2,4,0.24,null,null,null,null,null),
-('openrouter','z-ai/glm-5.1',null,1.4,4.4,0.26,null,null,null,null,null),
-('openrouter','z-ai/glm-5.2',null,1.4,4.4,0.26,null,null,null,null,null),
-('openrouter','z-ai/glm-5.2:batch',null,0.623,1.271,0.21,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3',null,1.4,4.4,0.26,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-flash',null,0.15,0.5,0.03,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-flash:batch',null,0.061,0.124,0.026,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-flashx',null,0.37,1.25,0.075,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-flashx-legal',null,0.37,1.25,0.075,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-prime',null,2.8,8.8,0.56,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3:batch',null,0.45,2,0.1,null,null,null,null,null),
-('openrouter','z-ai/glm-5.4',null,1.4,4.4,0.26,null,null,null,null,null),
-('openrouter','z-ai/glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null),
-('openrouter','~anthropic/claude-fable-latest',null,10,50,0.25,12.5,null,null,null,null),
-('openrouter','~anthropic/claude-haiku-latest',
- null,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}'),
-('openrouter','~anthropic/claude-opus-latest',null,4,20,0.2,5,null,null,null,null),
-('openrouter','~anthropic/claude-sonnet-latest',null,2,10,0.1,2.5,null,null,null,null),
-('openrouter','~deepseek/deepseek-flash-latest',null,0.05,0.15,0.012,null,null,null,null,null),
-('openrouter','~deepseek/deepseek-pro-latest',null,0.225,8,0.23,null,null,null,null,null),
-('openrouter','~deepseek/deepseek-v4-flash-latest',
- null,0.00688,0.12,0.00336,null,null,null,null,null),
-('openrouter','~google/gemini-flash-latest',null,0.75,3.75,0.075,0.041667,null,null,null,null),
-('openrouter','~google/gemini-pro-latest',null,2,10,0.1,0.1875,null,null,null,null),
-('openrouter','~moonshotai/kimi-latest',null,0.239,11.936,0.21,null,null,null,null,null),
-('openrouter','~openai/gpt-astra-latest',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}'),
-('openrouter','~openai/gpt-latest',null,5,30,0.5,null,null,null,null,null),
-('openrouter','~openai/gpt-luna-latest',
- null,0.1,0.5,0.01,0.125,null,null,272000,'{0.2,0.75,0.02,0.25,null}'),
-('openrouter','~openai/gpt-mini-latest',null,0.75,4.5,0.075,null,null,null,null,null),
-('openrouter','~openai/gpt-sol-latest',null,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}'),
-('openrouter','~openai/gpt-terra-latest',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}'),
-('openrouter','~unbiased/pareto-latest',null,0.8,3.2,0.03,null,null,null,null,null),
-('openrouter','~x-ai/grok-latest',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}'),
-('openrouter','~z-ai/glm-flash-latest',null,0.048,0.2,0.006,null,null,null,null,null),
-('openrouter','~z-ai/glm-latest',null,0.042,6,0.026,null,null,null,null,null),
-('together','Austism/chronos-hermes-13b',null,0.3,0.3,null,null,null,null,null,null),
-('together','Gryphe/MythoMax-L2-13b',null,0.3,0.3,null,null,null,null,null,null),
-('together','MiniMaxAI/MiniMax-M3',524288,0.3,1.2,0.06,null,null,null,null,null),
-('together','MiniMaxAI/MiniMax-M3.1-Flash',1048576,0.15,0.6,0.015,null,null,null,null,null),
-('together','Nexusflow/NexusRaven-V2-13B',null,0.3,0.3,null,null,null,null,null,null),
-('together','NousResearch/Nous-Capybara-7B-V1p9',null,0.2,0.2,null,null,null,null,null,null),
-('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-DPO',
- null,0.9,0.9,null,null,null,null,null,null),
-('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-SFT',
- null,0.9,0.9,null,null,null,null,null,null),
-('together','NousResearch/Nous-Hermes-2-Yi-34B',null,0.8,0.8,null,null,null,null,null,null),
-('together','NousResearch/Nous-Hermes-Llama2-13b',null,0.225,0.225,null,null,null,null,null,null),
-('together','NousResearch/Nous-Hermes-llama-2-7b',null,0.2,0.2,null,null,null,null,null,null),
-('together','Open-Orca/Mistral-7B-OpenOrca',null,0.2,0.2,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-0.5B',null,0.1,0.1,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-1.8B',null,0.1,0.1,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-14B',null,0.3,0.3,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-4B',null,0.1,0.1,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-72B',null,0.9,0.9,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','Qwen/Qwen3.5-9B',262144,0.17,0.25,null,null,null,null,null,null),
-('together','Qwen/Qwen3.6-Plus',1000000,0.5,3,null,null,null,null,null,null),
-('together','Qwen/Qwen3.7-Max',1000000,2.5,7.5,0.5,null,null,null,null,null),
-('together','Qwen/Qwen3.7-Plus',1000000,0.32,1.28,null,null,null,null,null,null),
-('together','Qwen/Qwen3.8-2.4T-A95B',1010000,2,6,0.5,null,null,null,null,null),
-('together','Qwen/Qwen3.8-Flash',1000000,0.15,0.47,null,null,null,null,null,null),
-('together','Qwen/Qwen4-Max',1000000,1.425,4.275,0.07125,null,null,null,null,null),
-('together','Undi95/ReMM-SLERP-L2-13B',null,0.3,0.3,null,null,null,null,null,null),
-('together','Undi95/Toppy-M-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','WizardLM/WizardLM-13B-V1.2',null,0.3,0.3,null,null,null,null,null,null),
-('together','allenai/OLMo-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','codellama/CodeLlama-13b-Instruct-hf',null,0.225,0.225,null,null,null,null,null,null),
-('together','codellama/CodeLlama-34b-Instruct-hf',null,0.776,0.776,null,null,null,null,null,null),
-('together','codellama/CodeLlama-70b-Instruct-hf',null,0.9,0.9,null,null,null,null,null,null),
-('together','codellama/CodeLlama-7b-Instruct-hf',null,0.2,0.2,null,null,null,null,null,null),
-('together','deepseek-ai/DeepSeek-V4-Pro-0813',1048576,1.32,3.96,0.13,null,null,null,null,null),
-('together','deepseek-ai/DeepSeek-V4.1-Flash',1048576,0.3,1.2,0.006,null,null,null,null,null),
-('together','deepseek-ai/DeepSeek-V4.1-Flash-1017-fast',
- 1048576,0.6,2.4,0.012,null,null,null,null,null),
-('together','deepseek-ai/deepseek-coder-33b-instruct',null,0.8,0.8,null,null,null,null,null,null),
-('together','elorian-labs/glimpse-1.0',262144,0.6,3,0.06,null,null,null,null,null),
-('together','garage-bAInd/Platypus2-70B-instruct',null,0.9,0.9,null,null,null,null,null,null),
-('together','google/gemma-2b',null,0.1,0.1,null,null,null,null,null,null),
-('together','google/gemma-7b',null,0.2,0.2,null,null,null,null,null,null),
-('together','lmsys/vicuna-13b-v1.5',null,0.3,0.3,null,null,null,null,null,null),
-('together','lmsys/vicuna-7b-v1.5',null,0.2,0.2,null,null,null,null,null,null),
-('together','meta-llama/Llama-2-13b-chat-hf',null,0.225,0.225,null,null,null,null,null,null),
-('together','meta-llama/Llama-2-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null),
-('together','meta-llama/Llama-2-7b-chat-hf',null,0.2,0.2,null,null,null,null,null,null),
-('together','meta-llama/Llama-3-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null),
-('together','meta-llama/Llama-3-8b-chat-hf',null,0.2,0.2,null,null,null,null,null,null),
-('together','meta-llama/Llama-3.3-70B-Instruct-Turbo',
- 131072,0.88,0.88,null,null,null,null,null,null),
-('together','meta-llama/Llama-4-Maverick-17B-128E-Instruct-FP8',
- null,0.27,0.85,null,null,null,null,null,null),
-('together','meta-llama/Llama-4-Scout-17B-16E-Instruct',
- 1048576,0.18,0.59,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3-70B-Instruct-Lite',
- null,0.54,0.54,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3-70B-Instruct-Turbo',
- null,0.88,0.88,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3-8B-Instruct-Lite',null,0.1,0.1,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3-8B-Instruct-Turbo',
- null,0.18,0.18,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3.1-405B-Instruct-Turbo',
- null,3.5,3.5,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3.1-70B-Instruct-Turbo',
- 131072,0.88,0.88,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3.1-8B-Instruct-Turbo',
- 131072,0.18,0.18,null,null,null,null,null,null),
-('together','meta-llama/Meta-Llama-3.3-70B-Instruct-Turbo',
- null,0.88,0.88,null,null,null,null,null,null),
-('together','meta-models/Muse-Glimmer-30B',131072,0.35,1.5,0.04,null,null,null,null,null),
-('together','meta-models/Muse-Spark-Open-816B-A42B',
- 1048576,1.25,4.25,0.15,null,null,null,null,null),
-('together','microsoft/WizardLM-2-8x22B',null,1.2,1.2,null,null,null,null,null,null),
-('together','microsoft/phi-2',null,0.1,0.1,null,null,null,null,null,null),
-('together','mistralai/Mistral-7B-Instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null),
-('together','mistralai/Mistral-7B-Instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null),
-('together','mistralai/Mistral-7B-v0.1',null,0.2,0.2,null,null,null,null,null,null),
-('together','mistralai/Mixtral-8x22B-Instruct-v0.1',null,2.4,2.4,null,null,null,null,null,null),
-('together','mistralai/Mixtral-8x7B-Instruct-v0.1',32768,0.9,0.9,null,null,null,null,null,null),
-('together','mistralai/Mixtral-8x7B-v0.1',null,0.9,0.9,null,null,null,null,null,null),
-('together','moonshotai/Kimi-K3',1048576,3,15,0.3,null,null,null,null,null),
-('together','moonshotai/Kimi-K3.1-Pro',1048576,2,10,0.2,null,null,null,null,null),
-('together','nvidia/NVIDIA-Nemotron-3.5-Super-VL',262144,0.15,0.5,0.02,null,null,null,null,null),
-('together','openai/gpt-oss-120b',131072,0.15,0.6,null,null,null,null,null,null),
-('together','openchat/openchat-3.5-1210',null,0.2,0.2,null,null,null,null,null,null),
-('together','reflection/Beam-1.0-501B-A23B',1048576,0.4,1.2,0.04,null,null,null,null,null),
-('together','ricursive-ai/Ripple-65B-Preview',131072,0.2,0.6,0.02,null,null,null,null,null),
-('together','snorkelai/Snorkel-Mistral-PairRM-DPO',null,0.2,0.2,null,null,null,null,null,null),
-('together','stepfun-ai/Step-5',1048576,1,2.7,0.1,null,null,null,null,null),
-('together','teknium/OpenHermes-2-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','teknium/OpenHermes-2p5-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','tencent/Hy4',1048576,0.834,2.501,0.042,null,null,null,null,null),
-('together','thinkingmachines/Inkling',524288,1,4.05,0.17,null,null,null,null,null),
-('together','thinkingmachines/Inkling-2-Small',1048576,0.3,1,0.03,null,null,null,null,null),
-('together','together/Tev1-4B-experimental',null,0.042,0,null,null,null,null,null,null),
-('together','togethercomputer/GPT-JT-Moderation-6B',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/Llama-2-7B-32K-Instruct',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-7B-Base',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-7B-Chat',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-7B-Instruct',
- null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-Base-3B-v1',
- null,0.1,0.1,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-Chat-3B-v1',
- null,0.1,0.1,null,null,null,null,null,null),
-('together','togethercomputer/RedPajama-INCITE-Instruct-3B-v1',
- null,0.1,0.1,null,null,null,null,null,null),
-('together','togethercomputer/StripedHyena-Hessian-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/StripedHyena-Nous-7B',null,0.2,0.2,null,null,null,null,null,null),
-('together','togethercomputer/alpaca-7b',null,0.2,0.2,null,null,null,null,null,null),
-('together','upstage/SOLAR-10.7B-Instruct-v1.0',null,0.3,0.3,null,null,null,null,null,null),
-('together','zai-org/GLM-5.2',128000,1.4,4.4,0.26,null,null,null,null,null),
-('together','zai-org/GLM-5.3',128000,1.4,4.4,0.26,null,null,null,null,null),
-('together','zai-org/GLM-5.3-Flash',128000,0.15,0.5,0.03,null,null,null,null,null),
-('together','zero-one-ai/Yi-34B',null,0.8,0.8,null,null,null,null,null,null),
-('together','zero-one-ai/Yi-6B',null,0.2,0.2,null,null,null,null,null,null),
-('xai','grok-2-1212',null,2,10,null,null,null,null,null,null),
-('xai','grok-2-vision-1212',null,2,10,null,null,null,null,null,null),
-('xai','grok-3',null,3,15,0.75,null,null,null,null,null),
-('xai','grok-3-fast',null,5,25,1.25,null,null,null,null,null),
-('xai','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null),
-('xai','grok-3-mini-fast',null,0.6,4,0.15,null,null,null,null,null),
-('xai','grok-4-0709',null,3,15,0.75,null,null,null,null,null),
-('xai','grok-4-1-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
-('xai','grok-4-1-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
-('xai','grok-4-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
-('xai','grok-4-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null),
-('xai','grok-4.20',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
-('xai','grok-4.20-multi-agent-0309',
- 1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
-('xai','grok-4.3',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}'),
-('xai','grok-4.5',500000,2,6,0.3,null,null,null,199999,'{4,12,0.6,null,null}'),
-('xai','grok-4.6',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}'),
-('xai','grok-4.7',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}'),
-('xai','grok-build-0.1',256000,1,2,0.2,null,null,null,199999,'{2,4,0.4,null,null}'),
-('xai','grok-code-fast-1',256000,0.2,1.5,0.02,null,null,null,null,null)
-) as v (provider, model, most, p1, p2, p3, p4, p5, search, tier, tier_prices);
+('anthropic','claude-2',null,8,24,null,null,null,null,null,null,null),
+('anthropic','claude-3-5-haiku-latest',null,0.8,4,0.08,1,1.6,10,null,null,null),
+('anthropic','claude-3-5-sonnet',null,3,15,0.3,3.75,6,10,null,null,null),
+('anthropic','claude-3-7-sonnet-latest',null,3,15,0.3,3.75,6,10,null,null,null),
+('anthropic','claude-3-haiku',null,0.25,1.25,0.03,0.3,0.5,null,null,null,null),
+('anthropic','claude-3-opus-latest',null,15,75,1.5,18.75,30,null,null,null,null),
+('anthropic','claude-3-sonnet',null,3,15,0.3,3.75,6,null,null,null,null),
+('anthropic','claude-fable-5',128000,10,50,1,12.5,20,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-fable-5-1',128000,10,50,0.25,12.5,20,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-fable-5-2',128000,8,40,0.2,10,16,10,null,null,
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-haiku-4-5',64000,1,5,0.1,1.25,2,10,null,null,null),
+('anthropic','claude-haiku-5-5',128000,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}',
+ '{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-mythos-5-2',128000,8,40,0.2,10,16,10,null,null,
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-opus-4-0',null,15,75,1.5,18.75,30,10,null,null,null),
+('anthropic','claude-opus-4-1',null,15,75,1.5,18.75,30,10,null,null,null),
+('anthropic','claude-opus-4-5',64000,5,25,0.5,6.25,10,10,null,null,null),
+('anthropic','claude-opus-4-6',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-opus-4-7',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-opus-4-8',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-opus-5',128000,5,25,0.5,6.25,10,10,null,null,
+ '{"fast":[2.0,2.0,2.0],"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-opus-5-5',128000,4,20,0.2,5,8,10,null,null,
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-sonnet-4-0',null,3,15,0.3,3.75,6,10,null,null,null),
+('anthropic','claude-sonnet-4-5',64000,3,15,0.3,3.75,6,10,200000,'{6,22.5,0.6,7.5,12}',null),
+('anthropic','claude-sonnet-4-6',128000,3,15,0.3,3.75,6,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-sonnet-5',128000,2,10,0.2,2.5,4,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-sonnet-5-5',128000,2,10,0.1,2.5,4,10,null,null,'{"us":[1.1,1.1,1.1]}'),
+('anthropic','claude-v1',null,8,24,null,null,null,null,null,null,null),
+('azure','ada',null,0.1,0,null,null,null,null,null,null,null),
+('azure','babbage',null,0.4,0,null,null,null,null,null,null,null),
+('azure','curie',null,2,0,null,null,null,null,null,null,null),
+('azure','davinci',null,2,0,null,null,null,null,null,null,null),
+('azure','microsoft-decision-1',null,0.042,0,null,null,null,null,null,null,null),
+('azure','microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null,null),
+('azure','o1',100000,15,60,7.5,null,null,null,null,null,null),
+('azure','o1-mini',65536,1.1,4.4,0.55,null,null,null,null,null,null),
+('azure','o1-preview',null,15,60,7.5,null,null,null,null,null,null),
+('azure','o3-2025-04-16',100000,2,8,0.5,null,null,null,null,null,null),
+('azure','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null),
+('azure','o4-mini',100000,1.1,4.4,0.275,null,null,null,null,null,null),
+('azure','phi-3-medium-128k-instruct',null,0.17,0.68,null,null,null,null,null,null,null),
+('azure','phi-3-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null,null),
+('azure','phi-3.5-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null,null),
+('azure','phi-4',null,0.125,0.5,null,null,null,null,null,null,null),
+('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null,null),
+('azure','phi-4-multimodal-instruct',null,0.08,0.32,null,null,null,null,null,null,null),
+('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null,null),
+('azure','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null),
+('azure','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null,null),
+('azure','wizardlm-2-8x22b',null,0.48,0.48,null,null,null,null,null,null,null),
+('cerebras','gemma-4-31b',40960,0.99,1.49,null,null,null,null,null,null,null),
+('cerebras','gpt-oss-120b',32768,0.35,0.75,null,null,null,null,null,null,null),
+('cerebras','llama-3.3-70b',128000,0.85,1.2,null,null,null,null,null,null,null),
+('cerebras','llama3.1-8b',128000,0.1,0.1,null,null,null,null,null,null,null),
+('cerebras','qwen-3-32b',128000,0.4,0.8,null,null,null,null,null,null,null),
+('cerebras','qwen-3.8-27b',32768,0.99,1.49,null,null,null,null,null,null,null),
+('cerebras','zai-glm-4.7',null,2.25,2.75,null,null,null,null,null,null,null),
+('deepseek','deepseek-chat',8192,0.27,1.1,0.07,null,null,null,null,null,null),
+('deepseek','deepseek-flash',393216,0.3,1.2,0.006,null,null,null,null,null,null),
+('deepseek','deepseek-reasoner',65536,0.55,2.19,0.14,null,null,null,null,null,null),
+('deepseek','deepseek-v3.1-terminus',null,0.27,0.95,0.13,null,null,null,null,null,null),
+('deepseek','deepseek-v3.2',163840,0.2288,0.3432,null,null,null,null,null,null,null),
+('deepseek','deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null),
+('deepseek','deepseek-v4-flash',393216,0.3,1.2,0.006,null,null,null,null,null,null),
+('deepseek','deepseek-v4-pro',393216,1.32,3.96,0.044,null,null,null,null,null,null),
+('fireworks','deepseek-r1-0528',160000,3,8,null,null,null,null,null,null,null),
+('fireworks','deepseek-v3-0324',163840,0.9,0.9,null,null,null,null,null,null,null),
+('fireworks','deepseek-v3p2',163840,0.56,1.68,0.28,null,null,null,null,null,null),
+('fireworks','deepseek-v4-flash',384000,0.14,0.28,0.028,null,null,null,null,null,null),
+('fireworks','deepseek-v4-pro',131072,1.74,3.48,0.145,null,null,null,null,null,
+ '{"priority":[1.0,1.0,1.0]}'),
+('fireworks','deepseek-v4p1-flash',393216,0.3,1.2,0.006,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','deepseek-v4p1-flash-1017',393216,0.3,1.2,0.006,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','deepseek-v4p1-flash-1017-flex',null,0.15,0.6,0.003,null,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017-ultrafast',null,1.2,4.8,0.024,null,null,null,null,null,null),
+('fireworks','deepseek-v4p1-flash-1017-us',393216,0.45,1.8,0.009,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','deepseek-v4p1-flash-us',null,0.45,1.8,0.009,null,null,null,null,null,null),
+('fireworks','ember-1',null,3,15,0.3,null,null,null,null,null,'{"priority":[1.25,1.25,1.25]}'),
+('fireworks','gemma-3-27b-it',131072,0.1,0.1,null,null,null,null,null,null,null),
+('fireworks','glm-4p7',202800,0.6,2.2,null,null,null,null,null,null,null),
+('fireworks','glm-5p1',131072,1.4,4.4,0.26,null,null,null,null,null,null),
+('fireworks','glm-5p1-fast',null,2.8,8.8,0.52,null,null,null,null,null,null),
+('fireworks','glm-5p2',131072,1.4,4.4,0.14,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','glm-5p2-fast',null,2.1,6.6,0.21,null,null,null,null,null,null),
+('fireworks','glm-5p3',128000,1.4,4.4,0.26,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','glm-5p3-fast',null,2.1,6.6,0.39,null,null,null,null,null,null),
+('fireworks','glm-5p3-flash',1048576,0.15,0.5,0.03,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','glm-5p3-flash-us',null,0.225,0.75,0.045,null,null,null,null,null,null),
+('fireworks','glm-5p3-us',null,2.1,6.6,0.39,null,null,null,null,null,null),
+('fireworks','gpt-oss-120b',32768,0.15,0.6,0.015,null,null,null,null,null,
+ '{"priority":[1.2,1.2,1.2]}'),
+('fireworks','gpt-oss-20b',32768,0.07,0.3,0.035,null,null,null,null,null,null),
+('fireworks','hy4-flash',null,0.07,0.281,0.003,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','inkling',1048576,1,4.05,0.17,null,null,null,null,null,'{"priority":[1.0,1.0,1.0]}'),
+('fireworks','inkling-2-mini',null,0.15,0.5,0.015,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','inkling-2-small',null,0.3,1,0.03,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','kimi-k2p5',32768,0.6,3,0.1,null,null,null,null,null,null),
+('fireworks','kimi-k2p6',32768,0.95,4,0.16,null,null,null,null,null,
+ '{"priority":[1.578947,1.5,1.375]}'),
+('fireworks','kimi-k2p6-fast',null,2,8,0.3,null,null,null,null,null,null),
+('fireworks','kimi-k2p7-code',32768,0.95,4,0.19,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}'),
+('fireworks','kimi-k2p7-code-fast',null,1.9,8,0.38,null,null,null,null,null,null),
+('fireworks','kimi-k3',131072,3,15,0.3,null,null,null,null,null,'{"priority":[1.25,1.25,1.25]}'),
+('fireworks','kimi-k3-fast',null,4.5,22.5,0.45,null,null,null,null,null,null),
+('fireworks','kimi-k3-us',null,4.5,22.5,0.45,null,null,null,null,null,null),
+('fireworks','kimi-k3p1-pro',131072,2,10,0.2,null,null,null,null,null,'{"priority":[1.5,1.5,1.5]}'),
+('fireworks','kimi-k3p1-pro-us',null,2.5,12.5,0.25,null,null,null,null,null,null),
+('fireworks','llama-v3p1-8b-instruct',16384,0.2,0.2,null,null,null,null,null,null,null),
+('fireworks','llama4-maverick-instruct-basic',131072,0.22,0.88,null,null,null,null,null,null,null),
+('fireworks','minimax-m2p1',204800,0.3,1.2,null,null,null,null,null,null,null),
+('fireworks','minimax-m2p7',196608,0.3,1.2,0.06,null,null,null,null,null,null),
+('fireworks','minimax-m3',512000,0.3,1.2,0.06,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}'),
+('fireworks','muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}'),
+('fireworks','nemotron-3-ultra-nvfp4',32768,0.6,2.4,0.12,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','nemotron-lightning-3p5-30b-a3b',32768,0.05,0.2,0.01,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','qwen2p5-vl-72b-instruct',128000,0.9,0.9,null,null,null,null,null,null,null),
+('fireworks','qwen3-235b-a22b',131072,0.22,0.88,null,null,null,null,null,null,null),
+('fireworks','qwen3p6-plus',null,0.5,3,0.1,null,null,null,null,null,null),
+('fireworks','qwen3p7-plus',65536,0.4,1.6,0.08,null,null,null,null,null,null),
+('fireworks','qwen3p8-max',null,2,6,0.25,null,null,null,null,null,'{"priority":[1.5,1.5,1.5]}'),
+('fireworks','qwen4-max',null,1.5,4.5,0.075,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('fireworks','ultramarine-1-flash-us',1048576,0.15,0.5,0.03,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}'),
+('google','claude-3-5-haiku',null,0.8,4,0.08,1,null,null,null,null,null),
+('google','claude-3-5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('google','claude-3-7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('google','claude-3-haiku',null,0.25,1.25,0.03,0.3,null,null,null,null,null),
+('google','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null),
+('google','claude-4-opus',null,15,75,1.5,18.75,null,null,null,null,null),
+('google','claude-4-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('google','claude-fable-5',null,10,50,1,12.5,20,null,null,null,null),
+('google','claude-fable-5-1',null,10,50,0.25,12.5,20,null,null,null,null),
+('google','claude-fable-5-2',null,8,40,0.2,10,16,10,null,null,null),
+('google','claude-haiku-4-5',null,1,5,0.1,1.25,2,null,null,null,null),
+('google','claude-haiku-5-5',null,0.1,0.5,0.01,0.125,0.2,null,100000,'{0.5,2.5,0.05,0.625,1}',null),
+('google','claude-opus-4-5',null,5,25,0.5,6.25,10,null,null,null,null),
+('google','claude-opus-4-6',null,5,25,0.5,6.25,10,null,null,null,null),
+('google','claude-opus-4-7',null,5,25,0.5,6.25,10,null,null,null,null),
+('google','claude-opus-4-8',null,5,25,0.5,6.25,10,null,null,null,null),
+('google','claude-opus-5',null,5,25,0.5,6.25,10,null,null,null,null),
+('google','claude-opus-5-5',null,4,20,0.2,5,8,null,null,null,null),
+('google','claude-sonnet-4-5',null,3,15,0.3,3.75,6,null,200000,'{6,22.5,0.6,7.5,12}',null),
+('google','claude-sonnet-4-6',null,3,15,0.3,3.75,6,null,null,null,null),
+('google','claude-sonnet-5-5',null,2,10,0.1,2.5,4,null,null,null,null),
+('google','codestral-2',null,0.3,0.9,null,null,null,null,null,null,null),
+('google','deepseek-ai/deepseek-v4.1-flash-1017-maas',null,0.3,1.2,0.006,null,null,null,null,null,
+ null),
+('google','deepseek-ai/deepseek-v4.1-flash-maas',null,0.3,1.2,0.03,null,null,null,null,null,null),
+('google','gemini-1.0-pro-vision-001',null,0.125,0.375,null,null,null,null,null,null,null),
+('google','gemini-1.5-flash',null,0.075,0.3,0.01875,null,null,null,128000,
+ '{0.15,0.6,0.0375,null,null}',null),
+('google','gemini-1.5-pro',null,1.25,5,null,null,null,null,128000,'{2.5,10,null,null,null}',null),
+('google','gemini-2.0-flash',null,0.1,0.4,0.025,null,null,35,null,null,null),
+('google','gemini-2.0-flash-lite',null,0.075,0.3,null,null,null,null,null,null,null),
+('google','gemini-2.5-flash',65536,0.3,2.5,0.03,null,null,35,null,null,
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-2.5-flash-image',32768,0.3,2.5,null,null,null,null,null,null,
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-2.5-flash-lite',65536,0.1,0.4,0.01,null,null,35,null,null,
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-2.5-flash-lite-preview-tts',null,0.5,10,null,null,null,null,null,null,null),
+('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null,null),
+('google','gemini-2.5-flash-tts',null,0.5,10,null,null,null,null,null,null,null),
+('google','gemini-2.5-pro',65536,0.75,3.75,0.075,null,null,35,null,null,
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null,null),
+('google','gemini-3-flash-preview',65536,0.5,3,0.05,null,null,14,null,null,
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3-pro-image-preview',32768,2,12,null,null,null,14,null,null,
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3-pro-preview',null,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}',null),
+('google','gemini-3.1-flash-image-preview',65536,0.5,3,null,null,null,14,null,null,null),
+('google','gemini-3.1-flash-lite',65536,0.25,1.5,0.025,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.1-flash-lite-image',4096,0.25,1.5,null,null,null,null,null,null,null),
+('google','gemini-3.1-flash-live-preview',65536,0.75,4.5,null,null,null,14,null,null,null),
+('google','gemini-3.1-flash-tts-preview',16384,1,20,null,null,null,null,null,null,null),
+('google','gemini-3.1-pro-preview',65536,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}',
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.5-flash',65536,1.5,9,0.15,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.533333],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.5-flash-lite',65536,0.3,2.5,0.03,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.666667],"priority":[1.8,1.8,1.666667]}'),
+('google','gemini-3.5-live-translate-preview',65536,3.5,21,null,null,null,null,null,null,null),
+('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null,null),
+('google','gemini-3.5-transcribe-live',65536,3.5,21,null,null,null,null,null,null,null),
+('google','gemini-3.6-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.7-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.8-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.8-flash-lite-tts',16384,0.5,6,null,null,null,null,null,null,
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.8-flash-tts',16384,0.5,9,null,null,null,null,null,null,
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-3.8-live',65536,0.75,4.5,null,null,null,14,null,null,null),
+('google','gemini-4-argon',1048576,4,20,0.2,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-4-carbon',1048576,4,20,0.2,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-4-hydrogen',1048576,1.5,7.5,0.075,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null,null),
+('google','gemini-4-neon',1048576,3,15,0.15,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null),
+('google','gemini-embedding-001',null,0.15,0,null,null,null,null,null,null,null),
+('google','gemini-embedding-2',null,0.2,0,null,null,null,null,null,null,null),
+('google','gemini-flash-1.5',null,0.075,0.3,0.01875,null,null,null,128000,
+ '{0.15,0.6,0.0375,null,null}',null),
+('google','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,null,null,null,128000,
+ '{0.075,0.3,0.02,null,null}',null),
+('google','gemini-live-2.5-flash',null,0.5,2,null,null,null,null,null,null,null),
+('google','gemini-nano-banana-2.1',32768,1.5,7.5,null,null,null,14,null,null,null),
+('google','gemini-omni-1.1-flash',65536,1.5,9,null,null,null,null,null,null,null),
+('google','gemini-omni-1.2-flash',65536,1.5,9,null,null,null,null,null,null,null),
+('google','gemini-omni-flash-preview',65536,1.5,9,null,null,null,null,null,null,null),
+('google','gemini-pro',65536,0.125,0.375,null,null,null,null,null,null,
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}'),
+('google','gemini-pro-1.5',null,1.25,5,0.3125,null,null,null,128000,'{2.5,10,0.625,null,null}',
+ null),
+('google','gemini-robotics-er-2-preview',65536,1,5,0.1,null,null,14,null,null,null),
+('google','gemini-robotics-er-2-streaming-preview',65536,1,5,null,null,null,14,null,null,null),
+('google','gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null,null),
+('google','gemma-4-26b-a4b-it-maas',null,0.15,0.6,0.015,null,null,null,null,null,null),
+('google','genie-4',65536,1.5,9,null,null,null,null,null,null,null),
+('google','grok-4.20-non-reasoning',null,1.25,2.5,0.2,null,null,null,200000,
+ '{2.5,5,0.4,null,null}',null),
+('google','grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',null),
+('google','grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null),
+('google','grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null),
+('google','llama-4-maverick-17b-128e-instruct-maas',null,0.35,1.15,null,null,null,null,null,null,
+ null),
+('google','llama-4-scout-17b-16e-instruct-maas',null,0.25,0.7,null,null,null,null,null,null,null),
+('google','mistral-medium-3',null,0.4,2,null,null,null,null,null,null,null),
+('google','mistral-small-2503',null,0.1,0.3,null,null,null,null,null,null,null),
+('google','muse-ember-1.0',null,0.1,0.5,0.004,null,null,null,200000,'{0.3,1.5,0.012,null,null}',
+ null),
+('google','muse-ember-1.1',null,0.07,0.35,0.002,null,null,null,null,null,null),
+('google','muse-spark-1.3',null,1.25,4.25,0.15,null,null,null,null,null,null),
+('google','muse-wonder-1.0',null,4,20,0.2,null,null,null,null,null,null),
+('google','openai/gpt-oss-120b-maas',null,0.09,0.36,null,null,null,null,null,null,null),
+('google','xai/grok-4.20-reasoning',null,1.25,2.5,0.2,null,null,null,200000,
+ '{2.5,5,0.4,null,null}',null),
+('google','zai-org/glm-5.2-maas',null,1.4,4.4,0.14,null,null,null,null,null,null),
+('groq','deepseek-r1-distill-llama-70b',null,0.75,0.99,null,null,null,null,null,null,null),
+('groq','gemma-7b-it',null,0.07,0.07,null,null,null,null,null,null,null),
+('groq','gemma2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null),
+('groq','llama-3.1-405b-reasoning',null,0.59,0.79,null,null,null,null,null,null,null),
+('groq','llama-3.1-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null),
+('groq','llama-3.1-8b-instant',null,0.05,0.08,null,null,null,null,null,null,null),
+('groq','llama-3.2-11b-text-preview',null,0.18,0.18,null,null,null,null,null,null,null),
+('groq','llama-3.2-11b-vision-preview',null,0.18,0.18,null,null,null,null,null,null,null),
+('groq','llama-3.2-1b-preview',null,0.04,0.04,null,null,null,null,null,null,null),
+('groq','llama-3.2-3b-preview',null,0.06,0.06,null,null,null,null,null,null,null),
+('groq','llama-3.2-90b-text-preview',null,0.9,0.9,null,null,null,null,null,null,null),
+('groq','llama-3.2-90b-vision-preview',null,0.9,0.9,null,null,null,null,null,null,null),
+('groq','llama-3.3-70b-specdec',null,0.59,0.99,null,null,null,null,null,null,null),
+('groq','llama-3.3-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null),
+('groq','llama-guard-3-8b',null,0.2,0.2,null,null,null,null,null,null,null),
+('groq','llama2-70b-4096',null,0.7,0.8,null,null,null,null,null,null,null),
+('groq','llama3-70b-8192',null,0.59,0.79,null,null,null,null,null,null,null),
+('groq','llama3-8b-8192',null,0.05,0.08,null,null,null,null,null,null,null),
+('groq','llama3-groq-70b-8192-tool-use-preview',null,0.89,0.89,null,null,null,null,null,null,null),
+('groq','llama3-groq-8b-8192-tool-use-preview',null,0.19,0.19,null,null,null,null,null,null,null),
+('groq','meta-llama/llama-4-maverick-17b-128e-instruct',null,0.2,0.6,null,null,null,null,null,null,
+ null),
+('groq','meta-llama/llama-4-scout-17b-16e-instruct',null,0.11,0.34,null,null,null,null,null,null,
+ null),
+('groq','meta-llama/llama-guard-4-12b',null,0.2,0.2,null,null,null,null,null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-22m',512,0.03,0.03,null,null,null,null,null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-86m',512,0.04,0.04,null,null,null,null,null,null,null),
+('groq','mistral-saba-24b',null,0.79,0.79,null,null,null,null,null,null,null),
+('groq','mixtral-8x7b-32768',null,0.24,0.24,null,null,null,null,null,null,null),
+('groq','moonshotai/kimi-k2-instruct',null,1,3,0.5,null,null,null,null,null,null),
+('groq','openai/gpt-oss-120b',65536,0.33,0.71,0.17,null,null,null,null,null,null),
+('groq','openai/gpt-oss-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null),
+('groq','openai/gpt-oss-safeguard-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null),
+('groq','qwen/qwen3-32b',null,0.29,0.59,null,null,null,null,null,null,null),
+('groq','qwen/qwen3.6-27b',null,0.6,3,null,null,null,null,null,null,null),
+('groq','qwen/qwen3.8-27b',16384,0.8,4,null,null,null,null,null,null,null),
+('mistral','codestral',128000,0.3,0.9,null,null,null,null,null,null,null),
+('mistral','codestral-2508',128000,0.3,0.9,0.03,null,null,null,null,null,null),
+('mistral','codestral-embed-2505',null,0.15,0,0.015,null,null,null,null,null,null),
+('mistral','deepseek-v4-1-flash-1017',131072,0.3,1.2,0.007,null,null,null,null,null,null),
+('mistral','devstral-2512',null,0.4,2,0.04,null,null,null,null,null,null),
+('mistral','devstral-small',256000,0.1,0.3,null,null,null,null,null,null,null),
+('mistral','magistral-medium',262144,2,5,null,null,null,null,null,null,null),
+('mistral','magistral-small',262144,0.5,1.5,null,null,null,null,null,null,null),
+('mistral','ministral-14b-2512',262144,0.2,0.2,0.02,null,null,null,null,null,null),
+('mistral','ministral-3b',131072,0.04,0.04,null,null,null,null,null,null,null),
+('mistral','ministral-3b-2512',131072,0.1,0.1,0.01,null,null,null,null,null,null),
+('mistral','ministral-8b',262144,0.1,0.1,null,null,null,null,null,null,null),
+('mistral','ministral-8b-2512',262144,0.15,0.15,0.015,null,null,null,null,null,null),
+('mistral','ministral-8b-latest',262144,0.15,0.15,0.015,null,null,null,null,null,null),
+('mistral','mistral-7b',null,0.25,0.25,null,null,null,null,null,null,null),
+('mistral','mistral-embed',null,0.1,0.1,null,null,null,null,null,null,null),
+('mistral','mistral-large',1048576,2,6,null,null,null,null,null,null,null),
+('mistral','mistral-large-2512',262144,0.5,1.5,0.05,null,null,null,null,null,null),
+('mistral','mistral-large-4',1048576,0.7,2.1,0.07,null,null,null,null,null,null),
+('mistral','mistral-medium-2312',null,2.7,8.1,null,null,null,null,null,null,null),
+('mistral','mistral-medium-3-1',null,0.4,2,0.04,null,null,null,null,null,null),
+('mistral','mistral-medium-3-5',262144,1.5,7.5,0.15,null,null,null,null,null,null),
+('mistral','mistral-medium-latest',262144,1.5,7.5,0.15,null,null,null,null,null,null),
+('mistral','mistral-nemo',null,0.15,0.15,null,null,null,null,null,null,null),
+('mistral','mistral-saba',null,0.2,0.6,null,null,null,null,null,null,null),
+('mistral','mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,null,null),
+('mistral','mistral-small-2603',262144,0.15,0.6,0.015,null,null,null,null,null,null),
+('mistral','mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,null,null),
+('mistral','mistral-small-3.2-24b-instruct',null,0.1,0.3,null,null,null,null,null,null,null),
+('mistral','mistral-small-latest',262144,0.15,0.6,0.015,null,null,null,null,null,null),
+('mistral','mistral-tiny',8191,0.25,0.25,null,null,null,null,null,null,null),
+('mistral','mixtral-8x22b-instruct',null,2,6,null,null,null,null,null,null,null),
+('mistral','mixtral-8x7b',null,0.7,0.7,null,null,null,null,null,null,null),
+('mistral','pixtral-12b',null,0.15,0.15,null,null,null,null,null,null,null),
+('mistral','pixtral-large',128000,2,6,null,null,null,null,null,null,null),
+('mistral','voxtral-small-24b-2507',null,0.1,0.4,0.01,null,null,null,null,null,null),
+('mistral','zai-glm-5-3',131072,1.4,4.4,0.14,null,null,null,null,null,null),
+('mistral','zai-glm-5-3-flash',131072,0.15,0.5,0.03,null,null,null,null,null,null),
+('mistral','zai-glm-5-4',128000,1.4,4.4,0.14,null,null,null,null,null,null),
+('openai','ada',null,0.4,0.4,null,null,null,null,null,null,null),
+('openai','babbage',null,0.5,0.5,null,null,null,null,null,null,null),
+('openai','babbage-002',4096,0.4,0.4,null,null,null,null,null,null,null),
+('openai','chat-latest',128000,5,30,0.5,null,null,null,null,null,null),
+('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null),
+('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null,null),
+('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null),
+('openai','computer-use',null,3,12,null,null,null,null,null,null,null),
+('openai','computer-use-preview',1024,3,12,null,null,null,null,null,null,null),
+('openai','curie',null,2,2,null,null,null,null,null,null,null),
+('openai','davinci',null,20,20,null,null,null,null,null,null,null),
+('openai','davinci-002',4096,2,2,null,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo',4096,3,6,null,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-',null,3,6,null,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-0125',4096,3,6,null,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-0613',4096,3,6,null,null,null,null,null,null,null),
+('openai','ft:gpt-3.5-turbo-1106',4096,3,6,null,null,null,null,null,null,null),
+('openai','ft:gpt-4-0613',4096,30,60,null,null,null,null,null,null,null),
+('openai','ft:gpt-4o',16384,3.75,15,null,null,null,null,null,null,null),
+('openai','ft:gpt-4o-mini',16384,0.3,1.2,null,null,null,null,null,null,null),
+('openai','gpt-3.5-0301',null,1.5,2,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo',4096,0.5,1.5,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-0125',4096,0.5,1.5,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-0613',null,1.5,2,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-1106',4096,1,2,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-16k',4096,3,4,null,null,null,null,null,null,null),
+('openai','gpt-3.5-turbo-instruct',4096,1.5,2,null,null,null,null,null,null,null),
+('openai','gpt-4',4096,30,60,null,null,null,null,null,null,null),
+('openai','gpt-4-0613',4096,30,60,null,null,null,null,null,null,null),
+('openai','gpt-4-1106-preview',4096,10,30,null,null,null,null,null,null,null),
+('openai','gpt-4-32k',null,60,120,null,null,null,null,null,null,null),
+('openai','gpt-4-turbo',4096,10,30,null,null,null,null,null,null,null),
+('openai','gpt-4-vision-preview',null,10,30,null,null,null,null,null,null,null),
+('openai','gpt-4.1',32768,2,8,0.5,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}'),
+('openai','gpt-4.1-mini',32768,0.4,1.6,0.1,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}'),
+('openai','gpt-4.1-nano',32768,0.1,0.4,0.025,null,null,null,null,null,'{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null),
+('openai','gpt-4o',16384,2.5,10,1.25,null,null,10,null,null,'{"priority":[1.7,1.7,1.7]}'),
+('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null,
+ '{"priority":[1.75,1.75,1.75]}'),
+('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null,
+ '{"priority":[1.666667,1.666667,1.666667]}'),
+('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null,null),
+('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null,null),
+('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null,null),
+('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null,null),
+('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null,null),
+('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null,null),
+('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null,null),
+('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null),
+('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5-chat',16384,1.25,10,0.125,null,null,10,null,null,null),
+('openai','gpt-5-codex',128000,1.25,10,0.125,null,null,10,null,null,null),
+('openai','gpt-5-image',null,10,10,1.25,null,null,null,null,null,null),
+('openai','gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null,null),
+('openai','gpt-5-mini',128000,0.25,2,0.025,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}'),
+('openai','gpt-5-nano',128000,0.05,0.4,0.005,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}'),
+('openai','gpt-5-pro',272000,15,120,null,null,null,10,null,null,null),
+('openai','gpt-5-search-api',128000,1.25,10,0.125,null,null,null,null,null,null),
+('openai','gpt-5.1',128000,1.25,10,0.125,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.1-chat-latest',16384,1.25,10,0.125,null,null,10,null,null,null),
+('openai','gpt-5.1-codex',128000,1.25,10,0.125,null,null,10,null,null,null),
+('openai','gpt-5.1-codex-max',128000,1.25,10,0.125,null,null,10,null,null,null),
+('openai','gpt-5.1-codex-mini',128000,0.25,2,0.025,null,null,null,null,null,null),
+('openai','gpt-5.2',128000,1.75,14,0.175,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.2-chat-latest',16384,1.75,14,0.175,null,null,10,null,null,null),
+('openai','gpt-5.2-codex',128000,1.75,14,0.175,null,null,10,null,null,null),
+('openai','gpt-5.2-pro',128000,21,168,null,null,null,10,null,null,null),
+('openai','gpt-5.3',null,1.75,14,0.175,null,null,null,null,null,null),
+('openai','gpt-5.3-chat-latest',16384,1.75,14,0.175,null,null,null,null,null,null),
+('openai','gpt-5.3-codex',128000,1.75,14,0.175,null,null,null,null,null,
+ '{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.4',128000,2.5,15,0.25,null,null,10,272000,'{5,22.5,0.5,null,null}',
+ '{"flex":[0.5,0.5,0.52],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null),
+('openai','gpt-5.4-mini',128000,0.75,4.5,0.075,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.4-nano',128000,0.2,1.25,0.02,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}'),
+('openai','gpt-5.4-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
+ '{"flex":[0.5,0.5,1]}'),
+('openai','gpt-5.5',128000,5,30,0.5,null,null,10,272000,'{10,45,1,null,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.5,2.5,2.5]}'),
+('openai','gpt-5.5-cyber',null,12.5,75,1.25,null,null,null,null,null,null),
+('openai','gpt-5.5-cyber-preview',null,12.5,75,1.25,null,null,null,null,null,null),
+('openai','gpt-5.5-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
+ '{"flex":[0.5,0.5,1]}'),
+('openai','gpt-5.6',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.6-cyber',128000,12.5,75,1.25,15.625,null,null,null,null,null),
+('openai','gpt-5.6-luna',128000,0.2,1.2,0.02,0.25,null,10,272000,'{0.4,1.8,0.04,0.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.6-sol',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-5.6-terra',128000,2,12,0.2,2.5,null,10,272000,'{4,18,0.4,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6-astra',128000,10,50,1,12.5,null,10,272000,'{20,75,2,25,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}'),
+('openai','gpt-6-astra-healthcare',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',
+ '{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6-astra-law',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',null),
+('openai','gpt-6-cyber',128000,20,100,2,25,null,null,272000,'{40,150,4,null,null}',null),
+('openai','gpt-6-luna',128000,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6-rosalind',128000,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',null),
+('openai','gpt-6-sol',128000,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6.1-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}'),
+('openai','gpt-6.1-sol-healthcare',128000,2,10,0.1,null,null,null,272000,'{4,15,0.2,null,null}',
+ '{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6.1-terra',128000,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6.2-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',
+ '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}'),
+('openai','gpt-6.2-astra-healthcare',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',
+ '{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6.2-astra-law',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null),
+('openai','gpt-6.2-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
+ '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}'),
+('openai','gpt-6.2-sol-healthcare',128000,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}',
+ '{"priority":[2.0,2.0,2.0]}'),
+('openai','gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',null),
+('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null,null),
+('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null,null),
+('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null),
+('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null,null),
+('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null,null),
+('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null,null),
+('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null,null),
+('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null,null),
+('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null,null),
+('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null,null),
+('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null,null),
+('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null,null),
+('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null,null),
+('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null,null),
+('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null,null),
+('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null,null),
+('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null,null),
+('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null,null),
+('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null,null),
+('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null,null),
+('openai','o1',100000,15,60,7.5,null,null,null,null,null,null),
+('openai','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null),
+('openai','o1-preview',null,15,60,7.5,null,null,null,null,null,null),
+('openai','o1-pro',100000,150,600,null,null,null,null,null,null,null),
+('openai','o3',100000,2,8,0.5,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.75,1.75,1.75]}'),
+('openai','o3-deep-research',100000,10,40,2.5,null,null,10,null,null,null),
+('openai','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null),
+('openai','o3-pro',100000,20,80,null,null,null,null,null,null,null),
+('openai','o4-mini',100000,1.1,4.4,0.275,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.501818],"priority":[1.818182,1.818182,1.818182]}'),
+('openai','o4-mini-deep-research',100000,2,8,0.5,null,null,10,null,null,null),
+('openai','text-davinci-002',null,20,20,null,null,null,null,null,null,null),
+('openai','text-davinci-003',null,20,20,null,null,null,null,null,null,null),
+('openai','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null),
+('openai','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null,null),
+('openai','text-embedding-ada-002',null,0.1,0,null,null,null,null,null,null,null),
+('openai','text-embedding-ada-002-v2',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','01-ai/yi-large',null,3,3,null,null,null,null,null,null,null),
+('openrouter','aetherwiing/mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1-5-large',null,2,8,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1-5-mini',null,0.2,0.4,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1.6-large',null,2,8,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-instruct',null,0.5,0.7,null,null,null,null,null,null,null),
+('openrouter','ai21/jamba-large-1.7',null,2,8,null,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-1.0',null,4,8,null,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-1.0-mini',null,0.7,1.4,null,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-2.0',null,0.8,1.6,0.2,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.0',null,3,6,0.75,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.0-mini',null,0.7,1.4,0.18,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.5',null,3,6,0.75,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-3.5-mini',null,0.7,1.4,0.18,null,null,null,null,null,null),
+('openrouter','aion-labs/aion-rp-llama-3.1-8b',null,0.8,1.6,null,null,null,null,null,null,null),
+('openrouter','alfredpros/codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,
+ null,null),
+('openrouter','all-hands/openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null,null),
+('openrouter','allenai/olmo-3-32b-think',null,0.15,0.5,null,null,null,null,null,null,null),
+('openrouter','alpindale/goliath-120b',null,6.5625,9.375,null,null,null,null,null,null,null),
+('openrouter','alpindale/magnum-72b',null,1.5,2.25,null,null,null,null,null,null,null),
+('openrouter','amazon/ergo-1.0',null,1,3,0.03,null,null,null,null,null,null),
+('openrouter','amazon/nova-2-lite-v1',null,0.3,2.5,null,null,null,null,null,null,null),
+('openrouter','amazon/nova-lite-v1',null,0.06,0.24,null,null,null,null,null,null,null),
+('openrouter','amazon/nova-micro-v1',null,0.035,0.14,null,null,null,null,null,null,null),
+('openrouter','amazon/nova-premier-v1',null,2.5,12.5,0.625,null,null,null,null,null,null),
+('openrouter','amazon/nova-pro-v1',null,0.8,3.2,null,null,null,null,null,null,null),
+('openrouter','anthracite-org/magnum-v2-72b',null,3,3,null,null,null,null,null,null,null),
+('openrouter','anthracite-org/magnum-v4-72b',null,2.5,5,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-2',null,8,24,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-haiku',null,0.25,1.25,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-opus',null,15,75,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3-sonnet',null,3,15,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.5-haiku',null,0.8,4,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.5-sonnet',null,3,15,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-3.7-sonnet',null,3,15,null,null,null,null,null,null,null),
+('openrouter','anthropic/claude-fable-5',null,10,50,1,12.5,null,null,null,null,null),
+('openrouter','anthropic/claude-fable-5.1',null,10,50,0.25,12.5,null,null,null,null,null),
+('openrouter','anthropic/claude-fable-5.1:batch',null,5,25,0.125,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-fable-5:batch',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-haiku-4.5',null,1,5,0.1,1.25,null,null,null,null,null),
+('openrouter','anthropic/claude-haiku-4.5:batch',null,0.5,2.5,0.05,0.625,null,null,null,null,null),
+('openrouter','anthropic/claude-haiku-5.5',null,0.1,0.5,0.01,0.125,0.2,10,100000,
+ '{0.5,2.5,0.05,0.625,1}',null),
+('openrouter','anthropic/claude-haiku-5.5:batch',null,0.05,0.25,0.005,0.0625,0.1,10,100000,
+ '{0.25,1.25,0.025,0.3125,0.5}',null),
+('openrouter','anthropic/claude-opus-4',null,15,75,1.5,18.75,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.1:batch',null,7.5,37.5,0.75,9.375,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.5',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6-fast',null,30,150,3,37.5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.6:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7-fast',null,30,150,3,37.5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.7:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8-fast',null,10,50,1,12.5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-4.8:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5',null,5,25,0.5,6.25,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5-fast',null,10,50,1,12.5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5.5',null,4,20,0.2,5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5.5:batch',null,2,10,0.1,2.5,null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4',null,3,15,0.3,3.75,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4.5',null,3,15,0.3,3.75,null,null,200000,
+ '{6,22.5,0.6,7.5,null}',null),
+('openrouter','anthropic/claude-sonnet-4.5:batch',null,1.5,7.5,0.15,1.875,null,null,200000,
+ '{3,11.25,0.3,3.75,null}',null),
+('openrouter','anthropic/claude-sonnet-4.6',null,3,15,0.3,3.75,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4.6:batch',null,1.5,7.5,0.15,1.875,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5',null,2,10,0.2,2.5,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5.5',null,2,10,0.1,2.5,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5.5:batch',null,1,5,0.05,1.25,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5:batch',null,1,5,0.1,1.25,null,null,null,null,null),
+('openrouter','anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null,null),
+('openrouter','arcee-ai/coder-large',null,0.5,0.8,null,null,null,null,null,null,null),
+('openrouter','arcee-ai/trinity-large-thinking',null,0.25,0.8,0.06,null,null,null,null,null,null),
+('openrouter','arcee-ai/trinity-mini',null,0.045,0.15,null,null,null,null,null,null,null),
+('openrouter','arcee-ai/virtuoso-large',null,0.75,1.2,null,null,null,null,null,null,null),
+('openrouter','arcee-blitz',null,0.45,0.75,null,null,null,null,null,null,null),
+('openrouter','baidu/ernie-4.5-vl-424b-a47b',null,0.42,1.25,null,null,null,null,null,null,null),
+('openrouter','baseten/bison-1',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','baseten/elephant-1',null,0.035,0,null,null,null,null,null,null,null),
+('openrouter','baseten/groundhog-1',null,0.035,0,null,null,null,null,null,null,null),
+('openrouter','baseten/joey-1',null,0.01,0,null,null,null,null,null,null,null),
+('openrouter','baseten/mammoth-1',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','bytedance-seed/seed-1.6',null,0.25,2,null,null,null,null,128000,
+ '{0.5,4,null,null,null}',null),
+('openrouter','bytedance-seed/seed-1.6-flash',null,0.075,0.3,null,null,null,null,128000,
+ '{0.1,0.8,null,null,null}',null),
+('openrouter','bytedance-seed/seed-2-1-turbo',null,0.5,2.5,null,null,null,null,null,null,null),
+('openrouter','bytedance-seed/seed-2.0-code',null,0.5,3,null,null,null,null,128000,
+ '{1,6,null,null,null}',null),
+('openrouter','bytedance-seed/seed-2.0-lite',null,0.25,2,null,null,null,null,128000,
+ '{0.5,4,null,null,null}',null),
+('openrouter','bytedance-seed/seed-2.0-mini',null,0.1,0.4,null,null,null,null,128000,
+ '{0.2,0.8,null,null,null}',null),
+('openrouter','bytedance/ui-tars-1.5-7b',null,0.1,0.2,null,null,null,null,null,null,null),
+('openrouter','caller-large',null,0.55,0.85,null,null,null,null,null,null,null),
+('openrouter','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null),
+('openrouter','claude-2',null,8,24,null,null,null,null,null,null,null),
+('openrouter','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null),
+('openrouter','claude-3-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('openrouter','claude-3.5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('openrouter','claude-3.7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null),
+('openrouter','cloudflare/clairic',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','cloudflare/clef',null,0.24,0,null,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-2',null,0.24,0,null,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-flash',null,0.038,0,null,null,null,null,null,null,null),
+('openrouter','cloudflare/clef-omni',null,0.15,0,null,null,null,null,null,null,null),
+('openrouter','codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','codestral-2501',null,0.3,0.9,null,null,null,null,null,null,null),
+('openrouter','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null),
+('openrouter','cognitivecomputations/dolphin-mistral-24b-venice-edition',null,0.2,0.9,null,null,
+ null,null,null,null,null),
+('openrouter','cognitivecomputations/dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,
+ null,null),
+('openrouter','cognitivecomputations/dolphin-mixtral-8x7b',null,0.5,0.5,null,null,null,null,null,
+ null,null),
+('openrouter','cohere/command',null,1,2,null,null,null,null,null,null,null),
+('openrouter','cohere/command-a',null,2.5,10,null,null,null,null,null,null,null),
+('openrouter','cohere/command-a-plus',null,0.3,1.5,0.15,null,null,null,null,null,null),
+('openrouter','cohere/command-r',null,0.5,1.5,null,null,null,null,null,null,null),
+('openrouter','cohere/command-r-08-2024',null,0.15,0.6,null,null,null,null,null,null,null),
+('openrouter','cohere/command-r-plus',null,3,15,null,null,null,null,null,null,null),
+('openrouter','cohere/command-r-plus-08-2024',null,2.5,10,null,null,null,null,null,null,null),
+('openrouter','cohere/command-r7b-12-2024',null,0.0375,0.15,null,null,null,null,null,null,null),
+('openrouter','command',null,1,2,null,null,null,null,null,null,null),
+('openrouter','command-r',null,0.5,1.5,null,null,null,null,null,null,null),
+('openrouter','command-r-plus',null,3,15,null,null,null,null,null,null,null),
+('openrouter','deepcogito/cogito-v2.1-671b',null,1.25,1.25,null,null,null,null,null,null,null),
+('openrouter','deepseek-prover-v2',null,0.5,2.18,null,null,null,null,null,null,null),
+('openrouter','deepseek-r1-0528-qwen3-8b',null,0.05,0.1,null,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null,null),
+('openrouter','deepseek-r1-distill-qwen-7b',null,0.1,0.2,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat',null,0.2574,1.0287,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat-v3-0324',null,0.25,1,0.11,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-chat-v3.1',null,0.27,1,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1',null,0.7,2.5,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-0528',null,0.5,2.15,0.35,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-llama-70b',null,0.1,0.4,null,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,
+ null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-32b',null,0.12,0.18,null,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-v3.1-terminus',null,0.27,1,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.2',null,0.26,0.38,0.13,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash',393216,0.105,0.21,0.021,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-0731',null,0.14,0.28,0.05,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-0731:batch',null,0.048,0.144,0.012,null,null,null,null,
+ null,null),
+('openrouter','deepseek/deepseek-v4-flash-vision-exp',null,0.2156,0.6468,0.00686,null,null,null,
+ null,null,null),
+('openrouter','deepseek/deepseek-v4-pro',393216,1.416,2.832,0.118,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-pro-0813',null,0.66,1.98,0.022,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash',null,0.21,0.84,0.0042,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4.1-flash-1017',null,0.045,0.25,0.0025,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-v4.1-flash-1017:batch',null,0.011,0.2,0.002,null,null,null,null,
+ null,null),
+('openrouter','deepseek/deepseek-v4.1-flash-1214',null,0.15,0.6,0.003,null,null,null,null,null,
+ null),
+('openrouter','deepseek/deepseek-v4.1-flash:batch',null,0.011,0.2,0.002,null,null,null,null,null,
+ null),
+('openrouter','devstral-small',null,0.06,0.12,null,null,null,null,null,null,null),
+('openrouter','dobby-mini-unhinged-plus-llama-3.1-8b',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('openrouter','dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','eleutherai/llemma_7b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','elorian/glimpse',null,0.6,3,0.06,null,null,null,null,null,null),
+('openrouter','essentialai/rnj-1-instruct',null,0.15,0.15,null,null,null,null,null,null,null),
+('openrouter','eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null,null),
+('openrouter','eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null,null),
+('openrouter','eva-qwen-2.5-72b',null,4,6,null,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null,null),
+('openrouter','eva-unit-01/eva-qwen-2.5-72b',null,0.9,1.2,null,null,null,null,null,null,null),
+('openrouter','fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','fireworks/ember-1',null,3,15,0.3,null,null,null,null,null,null),
+('openrouter','gemini-2.0-flash-001',null,0.1,0.4,0.025,0.1833,null,null,null,null,null),
+('openrouter','gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null,null),
+('openrouter','gemini-2.5-flash-lite-preview-06-17',null,0.1,0.4,null,null,null,null,null,null,
+ null),
+('openrouter','gemini-2.5-flash-preview',null,0.15,0.6,0.0375,0.2333,null,null,null,null,null),
+('openrouter','gemini-2.5-flash-preview-05-20:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,
+ null,null),
+('openrouter','gemini-2.5-flash-preview:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,null,
+ null),
+('openrouter','gemini-flash-1.5',null,0.075,0.3,0.01875,0.1583,null,null,null,null,null),
+('openrouter','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,0.0583,null,null,null,null,null),
+('openrouter','gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null,null),
+('openrouter','gemma-2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','glm-4-32b',null,0.24,0.24,null,null,null,null,null,null,null),
+('openrouter','glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null),
+('openrouter','glm-z1-32b',null,0.24,0.24,null,null,null,null,null,null,null),
+('openrouter','glm-z1-rumination-32b',null,0.24,0.24,null,null,null,null,null,null,null),
+('openrouter','goliath-120b',null,10,12.5,null,null,null,null,null,null,null),
+('openrouter','google/gemini-2.0-flash-001',null,0.1,0.4,null,null,null,null,null,null,null),
+('openrouter','google/gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash',null,0.3,2.5,0.03,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-image',null,0.3,2.5,0.03,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-lite',null,0.1,0.4,0.01,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-lite-preview-09-2025',null,0.1,0.4,null,null,null,null,null,
+ null,null),
+('openrouter','google/gemini-2.5-flash-lite:batch',null,0.05,0.2,0.01,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,null,null,null,null),
+('openrouter','google/gemini-2.5-flash-preview-09-2025',null,0.3,2.5,0.075,0.383,null,null,null,
+ null,null),
+('openrouter','google/gemini-2.5-flash-preview:thinking',null,0.15,3.5,null,null,null,null,null,
+ null,null),
+('openrouter','google/gemini-2.5-flash:batch',null,0.15,1.25,0.03,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-2.5-pro',null,1.25,10,0.125,0.375,null,null,200000,
+ '{2.5,15,0.25,null,null}',null),
+('openrouter','google/gemini-2.5-pro-preview-03-25',null,1.25,10,null,null,null,null,null,null,
+ null),
+('openrouter','google/gemini-2.5-pro:batch',null,0.625,5,0.125,0.1875,null,null,200000,
+ '{1.25,7.5,0.25,null,null}',null),
+('openrouter','google/gemini-3-flash-preview',null,0.5,3,0.05,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-3-flash-preview:batch',null,0.25,1.5,null,0.041667,null,null,null,
+ null,null),
+('openrouter','google/gemini-3-pro-image',null,2,12,0.2,0.375,null,null,null,null,null),
+('openrouter','google/gemini-3-pro-image-preview',null,2,12,0.2,0.375,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-image',null,0.5,3,null,null,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-image-preview',null,0.5,3,null,null,null,null,null,null,
+ null),
+('openrouter','google/gemini-3.1-flash-lite',null,0.25,1.5,0.025,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-3.1-flash-lite-image',null,0.25,1.5,null,null,null,null,null,null,
+ null),
+('openrouter','google/gemini-3.1-flash-lite:batch',null,0.125,0.75,0.0125,0.041667,null,null,null,
+ null,null),
+('openrouter','google/gemini-3.1-pro-preview',null,2,12,0.2,0.375,null,null,200000,
+ '{4,18,0.4,null,null}',null),
+('openrouter','google/gemini-3.1-pro-preview:batch',null,1,6,null,0.1875,null,null,200000,
+ '{2,9,null,null,null}',null),
+('openrouter','google/gemini-3.5-flash',null,1.5,9,0.15,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-3.5-flash-lite',null,0.3,2.5,0.03,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-3.5-flash-lite:batch',null,0.15,1.25,0.015,0.041667,null,null,null,
+ null,null),
+('openrouter','google/gemini-3.5-flash:batch',null,0.75,4.5,0.075,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-3.6-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null),
+('openrouter','google/gemini-3.6-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-3.7-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null),
+('openrouter','google/gemini-3.7-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-3.8-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null),
+('openrouter','google/gemini-3.8-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
+ null),
+('openrouter','google/gemini-4-argon',null,2,10,0.1,0.1875,null,null,null,null,null),
+('openrouter','google/gemini-4-argon:batch',null,1,5,0.05,0.1875,null,null,null,null,null),
+('openrouter','google/gemini-4-neon',null,3,15,0.15,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-4-neon:batch',null,1.5,7.5,0.075,0.083333,null,null,null,null,null),
+('openrouter','google/gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','google/gemini-flash-1.5',null,0.075,0.3,null,null,null,null,null,null,null),
+('openrouter','google/gemini-flash-1.5-8b',null,0.0375,0.15,null,null,null,null,null,null,null),
+('openrouter','google/gemini-nano-banana-2.1',null,1.5,7.5,null,null,null,null,null,null,null),
+('openrouter','google/gemini-omni-1.1-flash',null,1.5,9,null,null,null,null,null,null,null),
+('openrouter','google/gemini-omni-1.2-flash',null,1.5,9,null,null,null,null,null,null,null),
+('openrouter','google/gemini-pro',null,0.5,1.5,null,null,null,null,null,null,null),
+('openrouter','google/gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null,null),
+('openrouter','google/gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null,null),
+('openrouter','google/gemma-2-9b-it',null,0.07,0.07,null,null,null,null,null,null,null),
+('openrouter','google/gemma-3-12b-it',null,0.05,0.15,null,null,null,null,null,null,null),
+('openrouter','google/gemma-3-27b-it',null,0.08,0.35,0.04,null,null,null,null,null,null),
+('openrouter','google/gemma-3-4b-it',null,0.04,0.05,0.02,null,null,null,null,null,null),
+('openrouter','google/gemma-3n-e4b-it',null,0.06,0.12,null,null,null,null,null,null,null),
+('openrouter','google/gemma-4-26b-a4b-it',null,0.15,0.6,0.0425,null,null,null,null,null,null),
+('openrouter','google/gemma-4-31b-it',null,0.15,0.4,0.06,null,null,null,null,null,null),
+('openrouter','google/palm-2-chat-bison',null,1,2,null,null,null,null,null,null,null),
+('openrouter','google/palm-2-codechat-bison',null,1,2,null,null,null,null,null,null,null),
+('openrouter','gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null,null),
+('openrouter','gpt-4-1106-preview',null,10,30,null,null,null,null,null,null,null),
+('openrouter','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null),
+('openrouter','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null),
+('openrouter','grok-2-1212',null,2,10,null,null,null,null,null,null,null),
+('openrouter','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null),
+('openrouter','grok-3',null,3,15,0.75,null,null,null,null,null,null),
+('openrouter','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null),
+('openrouter','grok-beta',null,5,15,null,null,null,null,null,null,null),
+('openrouter','grok-vision-beta',null,5,15,null,null,null,null,null,null,null),
+('openrouter','gryphe/mythomax-l2-13b',null,0.08,0.11,null,null,null,null,null,null,null),
+('openrouter','hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null,null),
+('openrouter','heygen/heygen-decision-1',null,0.14,0,null,null,null,null,null,null,null),
+('openrouter','heygen/heygen-decision-1-turbo',null,0.09,0,null,null,null,null,null,null,null),
+('openrouter','ibm-granite/granite-4.0-h-micro',null,0.017,0.112,null,null,null,null,null,null,
+ null),
+('openrouter','ibm-granite/granite-4.1-8b',null,0.05,0.1,null,null,null,null,null,null,null),
+('openrouter','ibm-granite/granite-4.2-8b',null,0.06,0.15,0.015,null,null,null,null,null,null),
+('openrouter','inception/mercury-2',null,0.25,0.75,0.025,null,null,null,null,null,null),
+('openrouter','inception/mercury-2.5',null,0.04,0.15,0.004,null,null,null,null,null,null),
+('openrouter','inception/mercury-3',null,0.1,0.35,0.01,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-2.6-flash',null,0.01,0.03,0.002,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-flash',null,0.021,0.063,0.0042,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-flash-vl',null,0.06,0.18,0.012,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.0-tiny',null,0.015,0.045,0.003,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.1-flash',null,0.045,0.135,0.009,null,null,null,null,null,null),
+('openrouter','inclusionai/ling-3.2-air',null,0.5,1,0.05,null,null,null,null,null,null),
+('openrouter','inclusionai/ring-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null,null),
+('openrouter','inference-net/schematron-v2-small',null,0.05,0.23,null,null,null,null,null,null,
+ null),
+('openrouter','inference-net/schematron-v2-turbo',null,0.03,0.15,null,null,null,null,null,null,
+ null),
+('openrouter','infermatic/mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','inflection/inflection-3-pi',null,2.5,10,null,null,null,null,null,null,null),
+('openrouter','inflection/inflection-3-productivity',null,2.5,10,null,null,null,null,null,null,
+ null),
+('openrouter','jamba-1.6-large',null,2,8,null,null,null,null,null,null,null),
+('openrouter','jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null),
+('openrouter','jaredpalmer/kev-4b',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','jondurbin/airoboros-l2-70b',null,0.5,0.5,null,null,null,null,null,null,null),
+('openrouter','kwaipilot/kat-coder-pro-v2',null,0.3,1.2,0.06,null,null,null,null,null,null),
+('openrouter','l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null,null),
+('openrouter','latitudegames/wayfarer-large-70b-llama-3.3',null,0.8,0.9,null,null,null,null,null,
+ null,null),
+('openrouter','lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null),
+('openrouter','lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null),
+('openrouter','lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null),
+('openrouter','liquid/d1-ultra',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','liquid/d1.2',null,0.02,0,null,null,null,null,null,null,null),
+('openrouter','liquid/d1.2-ultra',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','liquid/d1.3-ultra',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','liquid/lfm-2-24b-a2b',null,0.03,0.12,null,null,null,null,null,null,null),
+('openrouter','liquid/lfm-2.5-2.6b',null,0.35,0.5,0.04,null,null,null,null,null,null),
+('openrouter','liquid/lfm-2.5-24b-a2b',null,0.05,0.7,0.025,null,null,null,null,null,null),
+('openrouter','liquid/lfm-3-1.7b',null,0.08,0.2,0.02,null,null,null,null,null,null),
+('openrouter','liquid/lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null),
+('openrouter','liquid/lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null),
+('openrouter','liquid/lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null),
+('openrouter','llama-3-lumimaid-70b',null,4,6,null,null,null,null,null,null,null),
+('openrouter','llama-3-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-405b',null,2,2,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-lumimaid-70b',null,2.5,3,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-nemotron-ultra-253b-v1',null,0.6,1.8,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,null,null),
+('openrouter','llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','llama-3.2-90b-vision-instruct',null,1.2,1.2,null,null,null,null,null,null,null),
+('openrouter','llama-3.3-nemotron-super-49b-v1',null,0.13,0.4,null,null,null,null,null,null,null),
+('openrouter','llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null,null),
+('openrouter','llemma_7b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','maestro-reasoning',null,0.9,3.3,null,null,null,null,null,null,null),
+('openrouter','magistral-medium-2506',null,2,5,null,null,null,null,null,null,null),
+('openrouter','magistral-small-2506',null,0.5,1.5,null,null,null,null,null,null,null),
+('openrouter','magnum-72b',null,4,6,null,null,null,null,null,null,null),
+('openrouter','magnum-v2-72b',null,3,3,null,null,null,null,null,null,null),
+('openrouter','mancer/weaver',null,0.4,0.75,null,null,null,null,null,null,null),
+('openrouter','meituan/longcat-2.0',null,0.3,1.2,0.006,null,null,null,null,null,null),
+('openrouter','mercury-coder-small-beta',null,0.25,1,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-2-13b-chat',null,0.22,0.22,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-2-70b-chat',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3-70b-instruct',null,0.3,0.4,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3-8b-instruct',null,0.03,0.06,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-405b',null,2,2,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-3.1-70b-instruct',null,0.72,0.72,null,null,null,null,null,null,
+ null),
+('openrouter','meta-llama/llama-3.1-8b-instruct',null,0.05,0.08,0.025,null,null,null,null,null,
+ null),
+('openrouter','meta-llama/llama-3.2-11b-vision-instruct',null,0.049,0.049,null,null,null,null,null,
+ null,null),
+('openrouter','meta-llama/llama-3.2-1b-instruct',null,0.027,0.201,null,null,null,null,null,null,
+ null),
+('openrouter','meta-llama/llama-3.2-3b-instruct',null,0.0509,0.335,null,null,null,null,null,null,
+ null),
+('openrouter','meta-llama/llama-3.2-90b-vision-instruct',null,0.9,0.9,null,null,null,null,null,
+ null,null),
+('openrouter','meta-llama/llama-3.3-70b-instruct',null,0.59,0.79,0.295,null,null,null,null,null,
+ null),
+('openrouter','meta-llama/llama-4-maverick',null,0.35,1,0.17,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-4-scout',null,0.1,0.3,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-3-8b',null,0.02,0.06,null,null,null,null,null,null,null),
+('openrouter','meta-llama/llama-guard-4-12b',null,0.18,0.18,null,null,null,null,null,null,null),
+('openrouter','meta/muse-ember',null,0.1,0.5,0.004,0.125,null,null,null,null,null),
+('openrouter','meta/muse-ember-1.1',null,0.07,0.35,0.002,null,null,2.5,null,null,null),
+('openrouter','meta/muse-glimmer-30b',null,0.3,1.2,0.04,null,null,null,null,null,null),
+('openrouter','meta/muse-glimmer-30b:batch',null,0.24,0.96,0.032,null,null,null,null,null,null),
+('openrouter','meta/muse-spark-1.1',null,1.25,4.25,0.15,null,null,2.5,null,null,null),
+('openrouter','meta/muse-spark-1.2',null,1.25,4.25,0.15,null,null,2.5,null,null,null),
+('openrouter','meta/muse-spark-1.2-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null,null),
+('openrouter','meta/muse-spark-1.3',null,1.25,4.25,0.15,null,null,2.5,null,null,null),
+('openrouter','meta/muse-spark-1.3-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null,null),
+('openrouter','meta/muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null,null),
+('openrouter','meta/muse-wonder',null,4,20,0.2,null,null,2.5,null,null,null),
+('openrouter','microsoft/microsoft-decision-1',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','microsoft/microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','microsoft/phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,
+ null),
+('openrouter','microsoft/phi-4',null,0.07,0.14,null,null,null,null,null,null,null),
+('openrouter','microsoft/phi-4-mini-instruct',null,0.08,0.35,null,null,null,null,null,null,null),
+('openrouter','microsoft/phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null,
+ null),
+('openrouter','microsoft/wizardlm-2-7b',null,0.07,0.07,null,null,null,null,null,null,null),
+('openrouter','microsoft/wizardlm-2-8x22b',null,0.62,0.62,null,null,null,null,null,null,null),
+('openrouter','midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null,null),
+('openrouter','minimax-m1:extended',null,0.55,2.2,null,null,null,null,null,null,null),
+('openrouter','minimax/minimax-01',null,0.2,1.1,null,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m1',null,0.55,2.2,null,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2',null,0.255,1.02,0.03,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2-her',null,0.3,1.2,0.03,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.1',null,0.3,1.2,0.03,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.5',null,0.295,1.2,0.06,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m2.7',null,0.27,1.08,0.054,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m3',null,0.3,1.2,0.06,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m3.1-flash',null,0.15,0.6,0.015,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m3:batch',null,0.224,0.88,0.0448,null,null,null,null,null,null),
+('openrouter','minimax/minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null,null),
+('openrouter','ministral-3b',null,0.04,0.04,null,null,null,null,null,null,null),
+('openrouter','ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct',null,0.028,0.054,null,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct-v0.1',null,0.11,0.19,null,null,null,null,null,null,null),
+('openrouter','mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','mistral-medium',null,2.75,8.1,null,null,null,null,null,null,null),
+('openrouter','mistral-small',null,0.2,0.6,null,null,null,null,null,null,null),
+('openrouter','mistral-tiny',null,0.25,0.25,null,null,null,null,null,null,null),
+('openrouter','mistral/ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-2501',null,0.3,0.9,null,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-2508',null,0.3,0.9,0.03,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-2508:batch',null,0.15,0.45,0.015,null,null,null,null,null,null),
+('openrouter','mistralai/codestral-mamba',null,0.25,0.25,null,null,null,null,null,null,null),
+('openrouter','mistralai/devstral-2512',null,0.4,2,0.04,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-14b-2512',null,0.2,0.2,0.02,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-3b',null,0.04,0.04,null,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-3b-2512',null,0.1,0.1,0.01,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b-2512',null,0.15,0.15,0.015,null,null,null,null,null,null),
+('openrouter','mistralai/ministral-8b-2512:batch',null,0.075,0.075,0.0075,null,null,null,null,null,
+ null),
+('openrouter','mistralai/mistral-7b-instruct',null,0.029,0.059,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-7b-instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-large',null,2,6,0.2,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-large-2512',null,0.5,1.5,0.05,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-large-2512:batch',null,0.25,0.75,0.025,null,null,null,null,null,
+ null),
+('openrouter','mistralai/mistral-large-4-0',null,0.7,2.1,0.07,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium',null,2.75,8.1,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3',null,0.4,2,0.04,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3-5',null,1.5,7.5,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3-5:batch',null,0.75,3.75,null,null,null,null,null,null,
+ null),
+('openrouter','mistralai/mistral-medium-3.1',null,0.4,2,0.04,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-medium-3.1:batch',null,0.2,1,0.02,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-nemo',null,0.15,0.15,0.015,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-saba',null,0.2,0.6,0.02,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small',null,0.2,0.6,null,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,
+ null,null),
+('openrouter','mistralai/mistral-small-2603',null,0.15,0.6,0.015,null,null,null,null,null,null),
+('openrouter','mistralai/mistral-small-2603:batch',null,0.075,0.3,0.0075,null,null,null,null,null,
+ null),
+('openrouter','mistralai/mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,
+ null,null),
+('openrouter','mistralai/mistral-small-3.2-24b-instruct',null,0.1,0.3,0.01,null,null,null,null,
+ null,null),
+('openrouter','mistralai/mistral-tiny',null,0.25,0.25,null,null,null,null,null,null,null),
+('openrouter','mistralai/mixtral-8x22b-instruct',null,2,6,0.2,null,null,null,null,null,null),
+('openrouter','mistralai/mixtral-8x7b-instruct',null,0.24,0.24,null,null,null,null,null,null,null),
+('openrouter','mistralai/pixtral-12b',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','mistralai/pixtral-large-2411',null,2,6,null,null,null,null,null,null,null),
+('openrouter','mistralai/voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null,null),
+('openrouter','mixtral-8x7b-instruct',null,0.08,0.24,null,null,null,null,null,null,null),
+('openrouter','mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','moondream/moondream3-preview',null,0.3,2.5,null,null,null,null,null,null,null),
+('openrouter','moondream/moondream3.1-9b-a2b',null,0.3,2.5,null,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2',null,0.57,2.3,null,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2-0905',null,0.6,2.5,null,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2-thinking',null,0.6,2.5,0.15,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.5',null,0.532,3.325,0.209,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.6',null,0.95,4,0.16,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k2.7-code',null,0.95,4,0.19,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3',null,3,15,0.3,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3.1-pro',null,2,10,0.2,null,null,null,null,null,null),
+('openrouter','moonshotai/kimi-k3:batch',null,0.917,6,0.226,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-fast',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-fast:batch',null,0.4,0.6,null,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-large',null,0.9,1.9,null,null,null,null,null,null,null),
+('openrouter','morph/morph-v3-large:batch',null,0.45,0.95,null,null,null,null,null,null,null),
+('openrouter','morph/reflex',null,0.042,0,0.002,null,null,null,null,null,null),
+('openrouter','mythalion-13b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-max',null,0.06,0,null,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-max-finance',null,0.06,0,null,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-v1.5',null,0.04,0,null,null,null,null,null,null,null),
+('openrouter','nace-ai/drex-v2.0',null,0.06,0,null,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3-lumimaid-70b',null,3.375,4.5,null,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null,
+ null),
+('openrouter','neversleep/llama-3.1-lumimaid-70b',null,1.5,2.25,null,null,null,null,null,null,null),
+('openrouter','neversleep/llama-3.1-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null,
+ null),
+('openrouter','neversleep/noromaid-20b',null,0.75,1.5,null,null,null,null,null,null,null),
+('openrouter','nex-agi/nex-n2.5-mini',null,0.025,0.1,0.0025,null,null,null,null,null,null),
+('openrouter','nex-agi/nex-n2.5-pro',null,0.075,0.25,0.015,null,null,null,null,null,null),
+('openrouter','noromaid-20b',null,1.25,2,null,null,null,null,null,null,null),
+('openrouter','nothingiisreal/mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null,
+ null),
+('openrouter','nousresearch/hermes-3-llama-3.1-405b',null,1,1,null,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-3-llama-3.1-70b',null,0.7,0.7,null,null,null,null,null,null,
+ null),
+('openrouter','nousresearch/hermes-4-405b',null,1,3,0.2,null,null,null,null,null,null),
+('openrouter','nousresearch/hermes-4-70b',null,0.13,0.4,null,null,null,null,null,null,null),
+('openrouter','nousresearch/nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,
+ null,null),
+('openrouter','nousresearch/nous-hermes-llama2-13b',null,0.18,0.18,null,null,null,null,null,null,
+ null),
+('openrouter','nvidia/llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null,
+ null),
+('openrouter','nvidia/llama-3.3-nemotron-super-49b-v1.5',null,0.4,0.4,null,null,null,null,null,
+ null,null),
+('openrouter','nvidia/nemotron-3-nano-30b-a3b',null,0.06,0.24,0.012,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3-super-120b-a12b',null,0.08,0.45,null,null,null,null,null,null,
+ null),
+('openrouter','nvidia/nemotron-3-ultra-550b-a55b',null,0.6,2.4,0.12,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-content-safety',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-lightning',null,0.05,0.2,0.01,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-3.5-super-vl',null,0.15,0.5,0.02,null,null,null,null,null,null),
+('openrouter','nvidia/nemotron-nano-9b-v2',null,0.04,0.16,null,null,null,null,null,null,null),
+('openrouter','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null),
+('openrouter','openai/chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null),
+('openrouter','openai/codex-mini',null,1.5,6,0.375,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo',null,0.5,1.5,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-0613',null,1,2,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-16k',null,3,4,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo-instruct',null,1.5,2,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-3.5-turbo:batch',null,0.25,0.75,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4',null,30,60,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-1106-preview',null,10,30,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-32k',null,60,120,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-turbo',null,10,30,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4-turbo:batch',null,5,15,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1',null,2,8,0.5,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-mini',null,0.4,1.6,0.1,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-mini:batch',null,0.2,0.8,0.05,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-nano',null,0.1,0.4,0.03,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1-nano:batch',null,0.05,0.2,0.0125,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.1:batch',null,1,4,0.25,null,null,null,null,null,null),
+('openrouter','openai/gpt-4.5-preview',null,75,150,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o',null,2.5,10,1.25,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-2024-05-13',null,5,15,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini',null,0.15,0.6,0.075,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini-search-preview',null,0.15,0.6,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-mini:batch',null,0.075,0.3,0.0375,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o-search-preview',null,2.5,10,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o:batch',null,1.25,5,0.625,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o:extended',null,6,18,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-5',null,1.25,10,0.125,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-image',null,10,10,1.25,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-mini',null,0.25,2,0.025,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-mini:batch',null,0.125,1,0.0125,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-nano',null,0.05,0.4,0.005,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-nano:batch',null,0.025,0.2,0.0025,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-pro',null,15,120,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-5-pro:batch',null,7.5,60,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.1',null,1.25,10,0.125,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.1-codex-mini',null,0.25,2,0.03,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.1:batch',null,0.625,5,0.0625,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2',null,1.75,14,0.175,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2-pro',null,21,168,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2-pro:batch',null,10.5,84,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.2:batch',null,0.875,7,0.0875,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.3-chat',null,1.75,14,0.175,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.3-codex',null,1.75,14,0.175,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4',null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}',
+ null),
+('openrouter','openai/gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-mini',null,0.75,4.5,0.075,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-mini:batch',null,0.375,2.25,0.0375,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-nano',null,0.2,1.25,0.02,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-nano:batch',null,0.1,0.625,0.01,null,null,null,null,null,null),
+('openrouter','openai/gpt-5.4-pro',null,30,180,null,null,null,null,272000,
+ '{60,270,null,null,null}',null),
+('openrouter','openai/gpt-5.4-pro:batch',null,15,90,null,null,null,null,272000,
+ '{30,135,null,null,null}',null),
+('openrouter','openai/gpt-5.4:batch',null,1.25,7.5,0.125,null,null,null,272000,
+ '{2.5,11.25,0.25,null,null}',null),
+('openrouter','openai/gpt-5.5',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}',null),
+('openrouter','openai/gpt-5.5-pro',null,30,180,null,null,null,null,272000,
+ '{60,270,null,null,null}',null),
+('openrouter','openai/gpt-5.5-pro:batch',null,15,90,null,null,null,null,272000,
+ '{30,135,null,null,null}',null),
+('openrouter','openai/gpt-5.5:batch',null,2.5,15,0.25,null,null,null,272000,
+ '{5,22.5,0.5,null,null}',null),
+('openrouter','openai/gpt-5.6-luna',null,0.2,1.2,0.02,0.25,null,null,272000,
+ '{0.4,1.8,0.04,0.5,null}',null),
+('openrouter','openai/gpt-5.6-luna-pro',null,0.2,1.2,0.02,0.25,null,null,272000,
+ '{0.4,1.8,0.04,0.5,null}',null),
+('openrouter','openai/gpt-5.6-luna-pro:batch',null,0.1,0.6,0.01,0.125,null,null,272000,
+ '{0.2,0.9,0.02,0.25,null}',null),
+('openrouter','openai/gpt-5.6-luna:batch',null,0.1,0.6,0.01,0.125,null,null,272000,
+ '{0.2,0.9,0.02,0.25,null}',null),
+('openrouter','openai/gpt-5.6-sol',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}',null),
+('openrouter','openai/gpt-5.6-sol-pro',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}',
+ null),
+('openrouter','openai/gpt-5.6-sol-pro:batch',null,2.5,15,0.25,3.125,null,null,272000,
+ '{5,22.5,0.5,6.25,null}',null),
+('openrouter','openai/gpt-5.6-sol:batch',null,2.5,15,0.25,3.125,null,null,272000,
+ '{5,22.5,0.5,6.25,null}',null),
+('openrouter','openai/gpt-5.6-terra',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',null),
+('openrouter','openai/gpt-5.6-terra-pro',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',
+ null),
+('openrouter','openai/gpt-5.6-terra-pro:batch',null,1,6,0.1,1.25,null,null,272000,
+ '{2,9,0.2,2.5,null}',null),
+('openrouter','openai/gpt-5.6-terra:batch',null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}',
+ null),
+('openrouter','openai/gpt-5:batch',null,0.625,5,0.0625,null,null,null,null,null,null),
+('openrouter','openai/gpt-6-astra',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',null),
+('openrouter','openai/gpt-6-astra-pro:batch',null,5,25,0.5,6.25,null,null,272000,
+ '{10,37.5,1,12.5,null}',null),
+('openrouter','openai/gpt-6-astra:batch',null,5,25,0.5,6.25,null,null,272000,
+ '{10,37.5,1,12.5,null}',null),
+('openrouter','openai/gpt-6-luna',null,0.1,0.5,0.01,0.125,null,10,272000,
+ '{0.2,0.75,0.02,0.25,null}',null),
+('openrouter','openai/gpt-6-luna-decisions',null,0.1,0,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-6-luna:batch',null,0.05,0.25,0.005,0.0625,null,10,272000,
+ '{0.1,0.375,0.01,0.125,null}',null),
+('openrouter','openai/gpt-6-sol',null,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}',null),
+('openrouter','openai/gpt-6-sol:batch',null,1,5,0.1,1.25,null,10,272000,'{2,7.5,0.2,2.5,null}',
+ null),
+('openrouter','openai/gpt-6.1-sol',null,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',null),
+('openrouter','openai/gpt-6.1-sol:batch',null,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}',
+ null),
+('openrouter','openai/gpt-6.1-terra',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}',
+ null),
+('openrouter','openai/gpt-6.1-terra-pro:batch',null,0.5,2.5,0.025,0.625,null,null,272000,
+ '{1,3.75,0.05,1.25,null}',null),
+('openrouter','openai/gpt-6.1-terra:batch',null,0.5,2.5,0.025,0.625,null,null,272000,
+ '{1,3.75,0.05,1.25,null}',null),
+('openrouter','openai/gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',null),
+('openrouter','openai/gpt-6.3-astra:batch',null,4,20,0.2,5,null,10,272000,'{8,30,0.4,10,null}',
+ null),
+('openrouter','openai/gpt-audio',null,2.5,10,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-audio-mini',null,0.6,2.4,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-120b',null,0.1,0.5,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-120b:batch',null,0.0296,0.136,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-20b',null,0.03,0.14,0.009,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-20b:batch',null,0.024,0.112,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-oss-safeguard-20b',null,0.075,0.3,0.0375,null,null,null,null,null,null),
+('openrouter','openai/o1',null,15,60,7.5,null,null,null,null,null,null),
+('openrouter','openai/o1-mini',null,1.1,4.4,null,null,null,null,null,null,null),
+('openrouter','openai/o1-pro',null,150,600,null,null,null,null,null,null,null),
+('openrouter','openai/o3',null,2,8,0.5,null,null,null,null,null,null),
+('openrouter','openai/o3-deep-research',null,10,40,2.5,null,null,null,null,null,null),
+('openrouter','openai/o3-mini',null,1.1,4.4,0.55,null,null,null,null,null,null),
+('openrouter','openai/o3-mini:batch',null,0.55,2.2,0.275,null,null,null,null,null,null),
+('openrouter','openai/o3-pro',null,20,80,null,null,null,null,null,null,null),
+('openrouter','openai/o3:batch',null,1,4,0.25,null,null,null,null,null,null),
+('openrouter','openai/o4-mini',null,1.1,4.4,0.275,null,null,null,null,null,null),
+('openrouter','openai/o4-mini-deep-research',null,2,8,0.5,null,null,null,null,null,null),
+('openrouter','openai/o4-mini:batch',null,0.55,2.2,0.1375,null,null,null,null,null,null),
+('openrouter','openchat/openchat-7b',null,0.07,0.07,null,null,null,null,null,null,null),
+('openrouter','openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null,null),
+('openrouter','particle-ai/particle-1',null,0.05,0.5,0.003,null,null,null,null,null,null),
+('openrouter','perceptron/perceptron-mk1',null,0.15,1.5,null,null,null,null,null,null,null),
+('openrouter','perceptron/perceptron-mk1.5',null,0.15,1.5,null,null,null,null,null,null,null),
+('openrouter','perplexity/llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,
+ null,null),
+('openrouter','perplexity/llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,
+ null,null),
+('openrouter','perplexity/pplx-decider-flash-v1.2',null,0.01,0,null,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1-27b',null,0.04,0,null,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1.1-27b',null,0.02,0,null,null,null,null,null,null,null),
+('openrouter','perplexity/pplx-decider-v1.2',null,0.02,0,null,null,null,null,null,null,null),
+('openrouter','perplexity/r1-1776',null,2,8,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar',null,1,1,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-deep-research',null,2,8,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-pro',null,3,15,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-pro-search',null,3,15,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-reasoning',null,1,5,null,null,null,null,null,null,null),
+('openrouter','perplexity/sonar-reasoning-pro',null,2,8,null,null,null,null,null,null,null),
+('openrouter','phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null,null),
+('openrouter','phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null,null),
+('openrouter','phi-4-reasoning-plus',null,0.07,0.35,null,null,null,null,null,null,null),
+('openrouter','pixtral-12b',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','pixtral-large-2411',null,2,6,null,null,null,null,null,null,null),
+('openrouter','poolside/laguna-s-2.1',null,0.09,0.18,0.009,null,null,null,null,null,null),
+('openrouter','poolside/laguna-xs-2.1',null,0.06,0.12,0.03,null,null,null,null,null,null),
+('openrouter','prime-intellect/intellect-3',null,0.2,1.1,null,null,null,null,null,null,null),
+('openrouter','prism-ml/ternary-bonsai-2-27b',null,0.075,0.5,0.0375,null,null,null,null,null,null),
+('openrouter','prism-ml/ternary-bonsai-2-9b',null,0.08,0.13,0.04,null,null,null,null,null,null),
+('openrouter','pygmalionai/mythalion-13b',null,0.5625,1.125,null,null,null,null,null,null,null),
+('openrouter','qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen-max',null,1.6,6.4,0.64,null,null,null,null,null,null),
+('openrouter','qwen-turbo',null,0.05,0.2,0.02,null,null,null,null,null,null),
+('openrouter','qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null),
+('openrouter','qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-72b-instruct',null,0.36,0.4,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-7b-instruct',null,0.1,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-coder-32b-instruct',null,0.66,1,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-vl-72b-instruct',null,0.6,0.6,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-max',null,1.6,6.4,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-plus',null,0.26,0.78,0.052,0.325,null,null,256000,
+ '{0.78,2.34,0.156,0.975,null}',null),
+('openrouter','qwen/qwen-plus-2025-07-28',null,0.26,0.78,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-plus-2025-07-28:thinking',null,0.26,0.78,null,0.325,null,null,null,null,
+ null),
+('openrouter','qwen/qwen-turbo',null,0.05,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-coder-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen2.5-vl-72b-instruct',null,0.8,1,0.4,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-14b',null,0.1,0.22,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b',null,0.13,0.6,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b-2507',null,0.09,0.55,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-235b-a22b-thinking-2507',null,0.45,3.5,null,null,null,null,null,null,
+ null),
+('openrouter','qwen/qwen3-30b-a3b',null,0.12,0.5,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b-instruct-2507',null,0.09,0.3,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b-thinking-2507',null,0.08,0.4,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-32b',null,0.14,0.4,0.09,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-8b',null,0.035,0.138,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder',null,0.3,1,0.1,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder-30b-a3b-instruct',null,0.07,0.28,null,null,null,null,null,null,
+ null),
+('openrouter','qwen/qwen3-coder-next',null,0.12,0.8,0.07,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-coder-plus',null,0.65,3.25,0.13,0.8125,null,null,null,null,null),
+('openrouter','qwen/qwen3-max',null,1.2,6,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-max-thinking',null,0.78,3.9,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-next-80b-a3b-instruct',null,0.09,1.1,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-next-80b-a3b-thinking',null,0.15,1.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-235b-a22b-instruct',null,0.21,1.9,0.1,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-235b-a22b-thinking',null,0.26,2.6,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-30b-a3b-instruct',null,0.2,0.7,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-30b-a3b-thinking',null,0.29,1,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-32b-instruct',null,0.104,0.416,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-8b-instruct',null,0.25,0.75,0.12,null,null,null,null,null,null),
+('openrouter','qwen/qwen3-vl-8b-thinking',null,0.117,1.365,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-122b-a10b',null,0.26,2.08,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-27b',null,0.195,1.56,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-35b-a3b',null,0.1625,1.3,0.05,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-397b-a17b',null,0.39,2.34,0.3,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-9b',null,0.1,0.15,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-flash-02-23',null,0.065,0.26,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.5-plus-02-15',null,0.26,1.56,null,null,null,null,256000,
+ '{0.325,1.95,null,null,null}',null),
+('openrouter','qwen/qwen3.5-plus-20260420',null,0.3,1.8,null,0.375,null,null,256000,
+ '{0.375,2.25,null,0.46875,null}',null),
+('openrouter','qwen/qwen3.6-27b',null,0.45,2.7,0.025,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-35b-a3b',null,0.1,0.95,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-flash',null,0.1875,1.125,null,0.234375,null,null,256000,
+ '{0.75,3,null,0.9375,null}',null),
+('openrouter','qwen/qwen3.6-max-preview',null,1.04,6.24,null,1.3,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-plus',null,0.325,1.95,null,0.40625,null,null,256000,
+ '{1.3,3.9,null,1.625,null}',null),
+('openrouter','qwen/qwen3.7-max',null,1.475,4.425,0.295,1.84375,null,null,null,null,null),
+('openrouter','qwen/qwen3.7-plus',null,0.32,1.28,0.064,0.4,null,null,256000,
+ '{0.96,3.84,0.192,1.2,null}',null),
+('openrouter','qwen/qwen3.7-plus:batch',null,0.23,0.92,null,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-2.4t-a95b',null,2,6,0.25,2.5,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-27b',null,0.425,2.55,0.085,0.53125,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-27b:batch',null,0.16,2,0.04,0.2,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-flash',null,0.15,0.47,0.016,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-max-0902',null,2,6,0.25,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-max-prime',null,4,12,0.5,null,null,null,null,null,null),
+('openrouter','qwen/qwen3.8-omni-flash',null,0.15,0.47,0.016,null,null,null,null,null,null),
+('openrouter','qwen/qwen4-35b-a3b',null,0.06,0.36,0.003,null,null,null,null,null,null),
+('openrouter','qwen/qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen/qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null,null),
+('openrouter','qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null),
+('openrouter','qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null,null),
+('openrouter','r1-1776',null,2,8,null,null,null,null,null,null,null),
+('openrouter','raifle/sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null,null),
+('openrouter','reflection/beam-1.0-501b-a23b',null,0.4,1.2,0.04,null,null,null,null,null,null),
+('openrouter','rekaai/reka-edge',null,0.1,0.1,null,null,null,null,null,null,null),
+('openrouter','rekaai/reka-flash-3',null,0.1,0.2,null,null,null,null,null,null,null),
+('openrouter','relace/relace-apply-3',null,0.85,1.25,null,null,null,null,null,null,null),
+('openrouter','relace/relace-search',null,1,3,null,null,null,null,null,null,null),
+('openrouter','respan/span-01',null,0.02,0,null,null,null,null,null,null,null),
+('openrouter','respan/span-02',null,0.01,0,null,null,null,null,null,null,null),
+('openrouter','ricursiveai/ripple-65b-preview',null,0.2,0.6,0.05,null,null,null,null,null,null),
+('openrouter','sakana/fugu-max',null,2,6,0.25,null,null,null,null,null,null),
+('openrouter','sakana/fugu-ultra',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}',null),
+('openrouter','sakana/sakana-namazu',null,0.95,4,0.15,null,null,null,null,null,null),
+('openrouter','sao10k/fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','sao10k/l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null,null),
+('openrouter','sao10k/l3-lunaris-8b',null,0.04,0.05,null,null,null,null,null,null,null),
+('openrouter','sao10k/l3.1-70b-hanami-x1',null,3,3,null,null,null,null,null,null,null),
+('openrouter','sao10k/l3.1-euryale-70b',null,0.85,0.85,null,null,null,null,null,null,null),
+('openrouter','sao10k/l3.3-euryale-70b',null,0.65,0.75,null,null,null,null,null,null,null),
+('openrouter','scaledown/classify-1',null,0.04,0,null,null,null,null,null,null,null),
+('openrouter','scaledown/extract',null,0.04,0,null,null,null,null,null,null,null),
+('openrouter','scaledown/summarize',null,0.04,0,null,null,null,null,null,null,null),
+('openrouter','scb10x/llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null,
+ null),
+('openrouter','scb10x/llama3.1-typhoon2-8b-instruct',null,0.18,0.18,null,null,null,null,null,null,
+ null),
+('openrouter','sonar-reasoning',null,1,5,null,null,null,null,null,null,null),
+('openrouter','sophosympatheia/midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null,null),
+('openrouter','sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null,null),
+('openrouter','spotlight',null,0.18,0.18,null,null,null,null,null,null,null),
+('openrouter','steelskull/l3.3-electra-r1-70b',null,0.7,0.95,null,null,null,null,null,null,null),
+('openrouter','stepfun/step-3.5-flash',null,0.1,0.3,0.02,null,null,null,null,null,null),
+('openrouter','stepfun/step-3.7-flash',null,0.2,1.15,0.04,null,null,null,null,null,null),
+('openrouter','stepfun/step-5',null,1,2.7,0.1,null,null,null,null,null,null),
+('openrouter','stepfun/step-5-preview',null,1,2.7,0.1,null,null,null,null,null,null),
+('openrouter','switchpoint/router',null,0.85,3.4,null,null,null,null,null,null,null),
+('openrouter','tencent/hunyuan-a13b-instruct',null,0.14,0.57,null,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-1.8b',null,0.044,0.177,null,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-30b-a3b',null,0.074,0.295,null,null,null,null,null,null,null),
+('openrouter','tencent/hy-mt2-7b',null,0.074,0.295,null,null,null,null,null,null,null),
+('openrouter','tencent/hy3-preview',null,0.18,0.6,0.06,null,null,null,null,null,null),
+('openrouter','tencent/hy4',null,0.417,1.2505,0.021,null,null,null,null,null,null),
+('openrouter','thedrummer/anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null,null),
+('openrouter','thedrummer/cydonia-24b-v4.1',null,0.3,0.5,0.15,null,null,null,null,null,null),
+('openrouter','thedrummer/rocinante-12b',null,0.25,0.5,null,null,null,null,null,null,null),
+('openrouter','thedrummer/skyfall-36b-v2',null,0.55,0.8,0.25,null,null,null,null,null,null),
+('openrouter','thedrummer/unslopnemo-12b',null,0.4,0.4,null,null,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling',null,1,4.05,0.17,null,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling-small',null,0.45,1.2,0.1,null,null,null,null,null,null),
+('openrouter','thinkingmachines/inkling-small:batch',null,0.36,0.96,0.08,null,null,null,null,null,
+ null),
+('openrouter','togethercomputer/tev1-4b-experimental',null,0.042,0,null,null,null,null,null,null,
+ null),
+('openrouter','toppy-m-7b',null,0.8,1.2,null,null,null,null,null,null,null),
+('openrouter','typesafe/jev-1.13',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','typesafe/jev-1.14',null,0.042,0,null,null,null,null,null,null,null),
+('openrouter','unbiased/pareto-26.10',null,0.8,3.2,0.03,null,null,null,null,null,null),
+('openrouter','unbiased/pareto-26.9',null,2.5,7.5,0.25,null,null,null,null,null,null),
+('openrouter','undi95/remm-slerp-l2-13b',null,0.35,0.65,null,null,null,null,null,null,null),
+('openrouter','undi95/toppy-m-7b',null,0.07,0.07,null,null,null,null,null,null,null),
+('openrouter','upstage/solar-decide',null,0.05,0,null,null,null,null,null,null,null),
+('openrouter','upstage/solar-decide-flash',null,0.05,0,null,null,null,null,null,null,null),
+('openrouter','upstage/solar-mini4',null,0.05,0.2,0.005,null,null,null,null,null,null),
+('openrouter','upstage/solar-pro-3',null,0.15,0.6,0.015,null,null,null,null,null,null),
+('openrouter','upstage/solar-pro4',null,0.15,0.6,0.03,null,null,null,null,null,null),
+('openrouter','valkyrie-49b-v1',null,0.5,0.8,null,null,null,null,null,null,null),
+('openrouter','virtuoso-medium-v2',null,0.5,0.8,null,null,null,null,null,null,null),
+('openrouter','writer/palmyra-x5',null,0.6,6,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-2-1212',null,2,10,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-3-beta',null,3,15,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-3-mini-beta',null,0.3,0.5,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-4-fast',null,0.2,0.5,0.05,null,null,null,128000,'{0.4,1,null,null,null}',
+ null),
+('openrouter','x-ai/grok-4.20',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',
+ null),
+('openrouter','x-ai/grok-4.20-multi-agent',null,1.25,2.5,0.2,null,null,null,200000,
+ '{2.5,5,0.4,null,null}',null),
+('openrouter','x-ai/grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',null),
+('openrouter','x-ai/grok-4.3:batch',null,1,2,0.16,null,null,null,200000,'{2,4,0.32,null,null}',
+ null),
+('openrouter','x-ai/grok-4.5',null,2,6,0.3,null,null,null,200000,'{4,12,0.6,null,null}',null),
+('openrouter','x-ai/grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null),
+('openrouter','x-ai/grok-4.6:batch',null,1.6,4.8,0.4,null,null,null,200000,
+ '{3.2,9.6,0.8,null,null}',null),
+('openrouter','x-ai/grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null),
+('openrouter','x-ai/grok-4.7:batch',null,1.6,4.8,0.4,null,null,null,200000,
+ '{3.2,9.6,0.8,null,null}',null),
+('openrouter','x-ai/grok-beta',null,5,15,null,null,null,null,null,null,null),
+('openrouter','x-ai/grok-build-0.1',null,1,2,0.2,null,null,null,200000,'{2,4,0.4,null,null}',null),
+('openrouter','x-ai/grok-code-fast-1',null,0.2,1.5,0.02,null,null,null,null,null,null),
+('openrouter','x-ai/grok-vision-beta',null,5,15,null,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2-flash',null,0.1,0.3,0.01,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.5',null,0.4,2,0.08,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.5-pro',null,0.435,0.87,0.0036,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-flash',null,0.14,0.28,0.0028,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-pro',null,0.435,0.87,0.0036,null,null,null,null,null,null),
+('openrouter','xiaomi/mimo-v2.6-pro-ultraspeed',null,4.35,8.7,0.036,null,null,null,null,null,null),
+('openrouter','xwin-lm/xwin-lm-70b',null,3.75,3.75,null,null,null,null,null,null,null),
+('openrouter','yi-large',null,3,3,null,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5',null,0.6,2.2,0.11,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5-air',null,0.2,1.1,0.03,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5v',null,0.6,1.8,0.11,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.6',null,0.6,2.2,0.11,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.6v',null,0.3,0.9,0.05,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.7',null,0.6,2.2,0.11,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.7-flash',null,0.0605,0.4,0.01,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5',null,1,3.2,0.2,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5-turbo',null,1.2,4,0.24,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.1',null,1.4,4.4,0.26,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.2',null,1.4,4.4,0.26,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.2:batch',null,0.623,1.271,0.21,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3',null,1.4,4.4,0.26,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flash',null,0.15,0.5,0.03,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flash:batch',null,0.061,0.124,0.026,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flashx',null,0.37,1.25,0.075,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-flashx-legal',null,0.37,1.25,0.075,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3-prime',null,2.8,8.8,0.56,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.3:batch',null,0.45,2,0.1,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.4',null,1.4,4.4,0.26,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null),
+('openrouter','~anthropic/claude-fable-latest',null,10,50,0.25,12.5,null,null,null,null,null),
+('openrouter','~anthropic/claude-haiku-latest',null,0.1,0.5,0.01,0.125,0.2,10,100000,
+ '{0.5,2.5,0.05,0.625,1}',null),
+('openrouter','~anthropic/claude-opus-latest',null,4,20,0.2,5,null,null,null,null,null),
+('openrouter','~anthropic/claude-sonnet-latest',null,2,10,0.1,2.5,null,null,null,null,null),
+('openrouter','~deepseek/deepseek-flash-latest',null,0.05,0.15,0.012,null,null,null,null,null,null),
+('openrouter','~deepseek/deepseek-pro-latest',null,0.225,8,0.23,null,null,null,null,null,null),
+('openrouter','~deepseek/deepseek-v4-flash-latest',null,0.00688,0.12,0.00336,null,null,null,null,
+ null,null),
+('openrouter','~google/gemini-flash-latest',null,0.75,3.75,0.075,0.041667,null,null,null,null,null),
+('openrouter','~google/gemini-pro-latest',null,2,10,0.1,0.1875,null,null,null,null,null),
+('openrouter','~moonshotai/kimi-latest',null,0.239,11.936,0.21,null,null,null,null,null,null),
+('openrouter','~openai/gpt-astra-latest',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',
+ null),
+('openrouter','~openai/gpt-latest',null,5,30,0.5,null,null,null,null,null,null),
+('openrouter','~openai/gpt-luna-latest',null,0.1,0.5,0.01,0.125,null,null,272000,
+ '{0.2,0.75,0.02,0.25,null}',null),
+('openrouter','~openai/gpt-mini-latest',null,0.75,4.5,0.075,null,null,null,null,null,null),
+('openrouter','~openai/gpt-sol-latest',null,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}',null),
+('openrouter','~openai/gpt-terra-latest',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',
+ null),
+('openrouter','~unbiased/pareto-latest',null,0.8,3.2,0.03,null,null,null,null,null,null),
+('openrouter','~x-ai/grok-latest',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null),
+('openrouter','~z-ai/glm-flash-latest',null,0.048,0.2,0.006,null,null,null,null,null,null),
+('openrouter','~z-ai/glm-latest',null,0.042,6,0.026,null,null,null,null,null,null),
+('together','Austism/chronos-hermes-13b',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','Gryphe/MythoMax-L2-13b',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','MiniMaxAI/MiniMax-M3',524288,0.3,1.2,0.06,null,null,null,null,null,null),
+('together','MiniMaxAI/MiniMax-M3.1-Flash',1048576,0.15,0.6,0.015,null,null,null,null,null,null),
+('together','Nexusflow/NexusRaven-V2-13B',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','NousResearch/Nous-Capybara-7B-V1p9',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-DPO',null,0.9,0.9,null,null,null,null,null,
+ null,null),
+('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-SFT',null,0.9,0.9,null,null,null,null,null,
+ null,null),
+('together','NousResearch/Nous-Hermes-2-Yi-34B',null,0.8,0.8,null,null,null,null,null,null,null),
+('together','NousResearch/Nous-Hermes-Llama2-13b',null,0.225,0.225,null,null,null,null,null,null,
+ null),
+('together','NousResearch/Nous-Hermes-llama-2-7b',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','Open-Orca/Mistral-7B-OpenOrca',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-0.5B',null,0.1,0.1,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-1.8B',null,0.1,0.1,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-14B',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-4B',null,0.1,0.1,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-72B',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','Qwen/Qwen1.5-7B',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','Qwen/Qwen3.5-9B',262144,0.17,0.25,null,null,null,null,null,null,null),
+('together','Qwen/Qwen3.6-Plus',1000000,0.5,3,null,null,null,null,null,null,null),
+('together','Qwen/Qwen3.7-Max',1000000,2.5,7.5,0.5,null,null,null,null,null,null),
+('together','Qwen/Qwen3.7-Plus',1000000,0.32,1.28,null,null,null,null,null,null,null),
+('together','Qwen/Qwen3.8-2.4T-A95B',1010000,2,6,0.5,null,null,null,null,null,null),
+('together','Qwen/Qwen3.8-Flash',1000000,0.15,0.47,null,null,null,null,null,null,null),
+('together','Qwen/Qwen4-Max',1000000,1.425,4.275,0.07125,null,null,null,null,null,null),
+('together','Undi95/ReMM-SLERP-L2-13B',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','Undi95/Toppy-M-7B',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','WizardLM/WizardLM-13B-V1.2',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','allenai/OLMo-7B',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','codellama/CodeLlama-13b-Instruct-hf',null,0.225,0.225,null,null,null,null,null,null,
+ null),
+('together','codellama/CodeLlama-34b-Instruct-hf',null,0.776,0.776,null,null,null,null,null,null,
+ null),
+('together','codellama/CodeLlama-70b-Instruct-hf',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','codellama/CodeLlama-7b-Instruct-hf',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','deepseek-ai/DeepSeek-V4-Pro-0813',1048576,1.32,3.96,0.13,null,null,null,null,null,
+ null),
+('together','deepseek-ai/DeepSeek-V4.1-Flash',1048576,0.3,1.2,0.006,null,null,null,null,null,null),
+('together','deepseek-ai/DeepSeek-V4.1-Flash-1017-fast',1048576,0.6,2.4,0.012,null,null,null,null,
+ null,null),
+('together','deepseek-ai/deepseek-coder-33b-instruct',null,0.8,0.8,null,null,null,null,null,null,
+ null),
+('together','elorian-labs/glimpse-1.0',262144,0.6,3,0.06,null,null,null,null,null,null),
+('together','garage-bAInd/Platypus2-70B-instruct',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','google/gemma-2b',null,0.1,0.1,null,null,null,null,null,null,null),
+('together','google/gemma-7b',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','lmsys/vicuna-13b-v1.5',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','lmsys/vicuna-7b-v1.5',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-13b-chat-hf',null,0.225,0.225,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-2-7b-chat-hf',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-3-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-3-8b-chat-hf',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','meta-llama/Llama-3.3-70B-Instruct-Turbo',131072,0.88,0.88,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Llama-4-Maverick-17B-128E-Instruct-FP8',null,0.27,0.85,null,null,null,null,
+ null,null,null),
+('together','meta-llama/Llama-4-Scout-17B-16E-Instruct',1048576,0.18,0.59,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Meta-Llama-3-70B-Instruct-Lite',null,0.54,0.54,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Meta-Llama-3-70B-Instruct-Turbo',null,0.88,0.88,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Meta-Llama-3-8B-Instruct-Lite',null,0.1,0.1,null,null,null,null,null,null,
+ null),
+('together','meta-llama/Meta-Llama-3-8B-Instruct-Turbo',null,0.18,0.18,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Meta-Llama-3.1-405B-Instruct-Turbo',null,3.5,3.5,null,null,null,null,null,
+ null,null),
+('together','meta-llama/Meta-Llama-3.1-70B-Instruct-Turbo',131072,0.88,0.88,null,null,null,null,
+ null,null,null),
+('together','meta-llama/Meta-Llama-3.1-8B-Instruct-Turbo',131072,0.18,0.18,null,null,null,null,
+ null,null,null),
+('together','meta-llama/Meta-Llama-3.3-70B-Instruct-Turbo',null,0.88,0.88,null,null,null,null,null,
+ null,null),
+('together','meta-models/Muse-Glimmer-30B',131072,0.35,1.5,0.04,null,null,null,null,null,null),
+('together','meta-models/Muse-Spark-Open-816B-A42B',1048576,1.25,4.25,0.15,null,null,null,null,
+ null,null),
+('together','microsoft/WizardLM-2-8x22B',null,1.2,1.2,null,null,null,null,null,null,null),
+('together','microsoft/phi-2',null,0.1,0.1,null,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-Instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-Instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','mistralai/Mistral-7B-v0.1',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','mistralai/Mixtral-8x22B-Instruct-v0.1',null,2.4,2.4,null,null,null,null,null,null,
+ null),
+('together','mistralai/Mixtral-8x7B-Instruct-v0.1',32768,0.9,0.9,null,null,null,null,null,null,
+ null),
+('together','mistralai/Mixtral-8x7B-v0.1',null,0.9,0.9,null,null,null,null,null,null,null),
+('together','moonshotai/Kimi-K3',1048576,3,15,0.3,null,null,null,null,null,null),
+('together','moonshotai/Kimi-K3.1-Pro',1048576,2,10,0.2,null,null,null,null,null,null),
+('together','nvidia/NVIDIA-Nemotron-3.5-Super-VL',262144,0.15,0.5,0.02,null,null,null,null,null,
+ null),
+('together','openai/gpt-oss-120b',131072,0.15,0.6,null,null,null,null,null,null,null),
+('together','openchat/openchat-3.5-1210',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','reflection/Beam-1.0-501B-A23B',1048576,0.4,1.2,0.04,null,null,null,null,null,null),
+('together','ricursive-ai/Ripple-65B-Preview',131072,0.2,0.6,0.02,null,null,null,null,null,null),
+('together','snorkelai/Snorkel-Mistral-PairRM-DPO',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','stepfun-ai/Step-5',1048576,1,2.7,0.1,null,null,null,null,null,null),
+('together','teknium/OpenHermes-2-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','teknium/OpenHermes-2p5-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','tencent/Hy4',1048576,0.834,2.501,0.042,null,null,null,null,null,null),
+('together','thinkingmachines/Inkling',524288,1,4.05,0.17,null,null,null,null,null,null),
+('together','thinkingmachines/Inkling-2-Small',1048576,0.3,1,0.03,null,null,null,null,null,null),
+('together','together/Tev1-4B-experimental',null,0.042,0,null,null,null,null,null,null,null),
+('together','togethercomputer/GPT-JT-Moderation-6B',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/Llama-2-7B-32K-Instruct',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/RedPajama-INCITE-7B-Base',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/RedPajama-INCITE-7B-Chat',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/RedPajama-INCITE-7B-Instruct',null,0.2,0.2,null,null,null,null,null,
+ null,null),
+('together','togethercomputer/RedPajama-INCITE-Base-3B-v1',null,0.1,0.1,null,null,null,null,null,
+ null,null),
+('together','togethercomputer/RedPajama-INCITE-Chat-3B-v1',null,0.1,0.1,null,null,null,null,null,
+ null,null),
+('together','togethercomputer/RedPajama-INCITE-Instruct-3B-v1',null,0.1,0.1,null,null,null,null,
+ null,null,null),
+('together','togethercomputer/StripedHyena-Hessian-7B',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/StripedHyena-Nous-7B',null,0.2,0.2,null,null,null,null,null,null,
+ null),
+('together','togethercomputer/alpaca-7b',null,0.2,0.2,null,null,null,null,null,null,null),
+('together','upstage/SOLAR-10.7B-Instruct-v1.0',null,0.3,0.3,null,null,null,null,null,null,null),
+('together','zai-org/GLM-5.2',128000,1.4,4.4,0.26,null,null,null,null,null,null),
+('together','zai-org/GLM-5.3',128000,1.4,4.4,0.26,null,null,null,null,null,null),
+('together','zai-org/GLM-5.3-Flash',128000,0.15,0.5,0.03,null,null,null,null,null,null),
+('together','zero-one-ai/Yi-34B',null,0.8,0.8,null,null,null,null,null,null,null),
+('together','zero-one-ai/Yi-6B',null,0.2,0.2,null,null,null,null,null,null,null),
+('xai','grok-2-1212',null,2,10,null,null,null,null,null,null,null),
+('xai','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null),
+('xai','grok-3',null,3,15,0.75,null,null,null,null,null,null),
+('xai','grok-3-fast',null,5,25,1.25,null,null,null,null,null,null),
+('xai','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null),
+('xai','grok-3-mini-fast',null,0.6,4,0.15,null,null,null,null,null,null),
+('xai','grok-4-0709',null,3,15,0.75,null,null,null,null,null,null),
+('xai','grok-4-1-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null),
+('xai','grok-4-1-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null),
+('xai','grok-4-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null),
+('xai','grok-4-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null),
+('xai','grok-4.20',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}',null),
+('xai','grok-4.20-multi-agent-0309',1000000,1.25,2.5,0.2,null,null,null,199999,
+ '{2.5,5,0.4,null,null}',null),
+('xai','grok-4.3',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}',null),
+('xai','grok-4.5',500000,2,6,0.3,null,null,null,199999,'{4,12,0.6,null,null}',null),
+('xai','grok-4.6',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null),
+('xai','grok-4.7',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null),
+('xai','grok-build-0.1',256000,1,2,0.2,null,null,null,199999,'{2,4,0.4,null,null}',null),
+('xai','grok-code-fast-1',256000,0.2,1.5,0.02,null,null,null,null,null,null)
+) as v (provider, model, most, p1, p2, p3, p4, p5, search, tier, tier_prices, service_tiers)
+on conflict do nothing;
 reset role;
 commit;
 
@@ -18832,22 +19402,200 @@ begin
 end
 $$;
 
--- The models that are not disabled, as an array; null if the caller's key is not valid.
+-- The model with this name, or else the longest pattern that matches it.
+create or replace function devart_private.model_id_for(p_name text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        (select m.id from devart.service_registry s join devart.models m on m.id = s.id
+         where s.name = p_name),
+        (select m.id from devart.service_registry s join devart.models m on m.id = s.id
+         where strpos(s.name, '*') > 0 and devart_private.matches_model_pattern(p_name, s.name)
+         order by char_length(s.name) desc, s.name limit 1));
+end
+$$;
+
+-- The models that are not disabled, with the catalog's matches of each pattern, as an array; or
+-- only the one that serves p_name. Null if the caller's key is not valid.
+drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
-    p_task_id uuid, p_key_id text, p_secret bytea
+    p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )
 returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 begin
     if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
         return null;
     end if;
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
-            'name', s.name, 'provider', m.provider, 'upstream', m.upstream,
-            'created_at', m.created_at) order by s.name), '[]')
+            'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
+            'upstream', case when strpos(m.upstream, '*') > 0 then n.name else m.upstream end
+        ) order by n.name), '[]')
         from devart.models m join devart.service_registry s on s.id = m.id
-        where s.status <> 'DISABLED');
+        cross join lateral (
+            select coalesce(p_name, s.name) as name
+            union all
+            select c.model from devart_private.catalog_matches(m.provider, m.upstream) c
+            where p_name is null and strpos(m.upstream, '*') > 0) n
+        where s.status <> 'DISABLED' and devart_private.model_id_for(n.name) = m.id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/383_model_health.sql ----
+
+begin;
+-- Whether models work: gateways' reports, health, alerts about providers, and tests.
+
+-- Records that a gateway is running, and gives it the tests that admins have requested, as an array
+-- of id, name, provider and upstream. A pattern is tested with its cheapest current match. Null
+-- p_providers: the gateway is stopping.
+create or replace function devart_private.report_gateway(p_id uuid, p_providers jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_tests jsonb;
+begin
+    if p_providers is null then
+        delete from devart.gateways g where g.id = p_id;
+        return '[]';
+    elsif not exists (
+        select from devart.gateways g
+        where g.id = p_id and g.online_until > now() + interval '20 seconds'
+    ) then
+        insert into devart.gateways values (p_id, p_providers, now() + interval '30 seconds')
+        on conflict (id) do update set online_until = excluded.online_until;
+        delete from devart.gateways g where g.id in (
+            select o.id from devart.gateways o where o.online_until < now() for update skip locked);
+    end if;
+    with started as (
+        update devart.model_health h set test_started_at = now()
+        where h.id in (
+            select o.id from devart.model_health o join devart.models m on m.id = o.id
+            where o.test_requested_at > now() - interval '30 seconds' and o.test_started_at is null
+              and o.test_result is null and p_providers ? m.provider
+            for no key update of o skip locked)
+        returning h.id
+    )
+    select jsonb_agg(jsonb_build_object(
+        'id', m.id, 'name', coalesce(c.model, s.name), 'provider', m.provider,
+        'upstream', coalesce(c.model, m.upstream)))
+    into v_tests
+    from started t
+    join devart.models m on m.id = t.id
+    join devart.service_registry s on s.id = m.id
+    left join lateral (
+        select e.model from devart_private.catalog_matches(m.provider, m.upstream) e
+        where strpos(m.upstream, '*') > 0
+        order by e.max_output_tokens is null, e.output_price limit 1) c on true;
+    return coalesce(v_tests, '[]');
+end
+$$;
+
+-- Asks a gateway to make one small call. The result appears in devart.model_health.test_result. A
+-- test that is already under way is shared. Errors: P0002 no such model, 42501 not an admin.
+create or replace function devart.test_model(model_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_error text;
+begin
+    perform devart_private.require_admin('money');
+    select case m.health
+        when 'no_gateway' then 'No gateway is running. Start devart-gateway.'
+        when 'no_provider' then m.last_error end
+    into v_error from devart.model_status m where m.id = test_model.model_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'model_id', format('%s is not the id of a model', test_model.model_id), 'P0002');
+    end if;
+    insert into devart.model_health as h (id, test_requested_at, test_result)
+    values (test_model.model_id, now(), case when v_error is not null
+        then jsonb_build_object('ok', false, 'error', v_error) end)
+    on conflict (id) do update
+        set test_requested_at = now(), test_started_at = null, test_result = excluded.test_result
+        where v_error is not null or h.test_result is not null
+           or coalesce(h.test_requested_at < now() - interval '25 seconds', true);
+end
+$$;
+
+create or replace function devart_private.finish_model_test(
+    p_model_id uuid, p_call_id uuid, p_error text
+)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart.model_health h
+    set test_result = jsonb_build_object(
+        'ok', p_error is null, 'error', p_error, 'call_id', p_call_id) || coalesce((
+            select jsonb_build_object('cost_usd', c.cost_usd, 'duration_ms', c.duration_ms)
+            from devart.model_calls c where c.id = p_call_id), '{}')
+    where h.id = p_model_id and h.test_started_at is not null
+$$;
+
+-- Alerts once per outage, and at most once an hour: at once if the provider is unreachable or
+-- refuses the account, otherwise at the third server error in a row.
+create or replace function devart_private.note_provider_failure(
+    p_provider text, p_call devart.model_calls
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.provider_failures as f (provider) values (p_provider)
+    on conflict (provider) do update set failures = f.failures + 1;
+    update devart_private.provider_failures f set is_alerted = true, alerted_at = now()
+    where f.provider = p_provider and not f.is_alerted
+      and coalesce(f.alerted_at < now() - interval '1 hour', true)
+      and (f.failures >= 3 or coalesce(p_call.status_code in (401, 402), true));
+    if found then
+        perform devart_private.alert('provider_failing', p_provider, jsonb_build_object(
+            'provider', p_provider, 'service_id', p_call.service_id, 'service', p_call.model_used,
+            'call_id', p_call.id, 'error', left(p_call.error, 500)));
+    end if;
+end
+$$;
+
+-- Updates health from a call that has ended. A success of a working model writes nothing. An
+-- invalid request says nothing about the model, unless it is the request of a test.
+create or replace function devart_private.note_model_health(p_call devart.model_calls)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_model record;
+begin
+    select m.provider, h.is_working, f.failures into v_model
+    from devart.models m
+    left join devart.model_health h on h.id = m.id
+    left join devart_private.provider_failures f on f.provider = m.provider
+    where m.id = p_call.service_id;
+    if not found then
+        return;
+    elsif p_call.outcome = 'succeeded' then
+        if v_model.is_working is not true then
+            insert into devart.model_health (id, is_working) values (p_call.service_id, true)
+            on conflict (id) do update set is_working = true;
+        end if;
+        if v_model.failures > 0 then
+            update devart_private.provider_failures f set failures = 0, is_alerted = false
+            where f.provider = v_model.provider;
+        end if;
+    elsif p_call.error is not null then
+        insert into devart.model_health as h (id, is_working, last_error, last_error_at)
+        values (
+            p_call.service_id,
+            case when p_call.status_code in (400, 413, 422) and p_call.agent_id is not null
+                then null else false end,
+            left(p_call.error, 1000), now())
+        on conflict (id) do update
+            set is_working = coalesce(excluded.is_working, h.is_working),
+                last_error = excluded.last_error, last_error_at = excluded.last_error_at;
+        if coalesce(p_call.status_code not between 400 and 499, true)
+            or p_call.status_code between 401 and 403 then
+            perform devart_private.note_provider_failure(v_model.provider, p_call);
+        end if;
+    end if;
 end
 $$;
 reset role;
@@ -18920,7 +19668,7 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id) as o (id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.service_id) as o (id)
     where c.id = model_call_bodies.call_id
       and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
            or devart.is_my_task(c.task_id));
@@ -18989,6 +19737,178 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/385_model_call_prices.sql ----
+
+begin;
+-- Holding and settling calls whose prices are not their service's: those of a pattern, those in a
+-- service tier, and those whose provider states the cost. Prices have the form of price_json.
+
+-- The prices of a call to p_upstream. For a pattern these are the catalog's, and any overrides.
+create or replace function devart_private.model_call_prices(p_model_id uuid, p_upstream text)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select jsonb_object_agg(
+            l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+        from devart_private.listed_prices(devart_private.catalog_entry(m.provider, p_upstream)) l
+        where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
+        select jsonb_object_agg(p.unit, devart_private.price_json(
+            p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
+        from devart_private.current_prices(m.id) p
+        where (p_upstream <> m.upstream
+               and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true), '{}')
+    from devart.models m where m.id = p_model_id
+$$;
+
+-- A model as it serves the name p_asked: a pattern with the upstream name and the output limit of
+-- its match. All nulls if the pattern does not match, or has no price for the name.
+create or replace function devart_private.model_serving(p_model_id uuid, p_asked text)
+returns devart.models language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_model devart.models;
+begin
+    select m.* into v_model from devart.models m where m.id = p_model_id;
+    if strpos(v_model.upstream, '*') > 0 then
+        if strpos(p_asked, '*') > 0
+            or not devart_private.matches_model_pattern(p_asked, v_model.upstream)
+            or not devart_private.model_call_prices(p_model_id, p_asked)
+                ?& '{input_token,output_token}' then
+            return null;
+        end if;
+        v_model.upstream := p_asked;
+        v_model.max_output_tokens := least(
+            v_model.max_output_tokens,
+            (devart_private.catalog_entry(v_model.provider, p_asked)).max_output_tokens);
+    end if;
+    return v_model;
+end
+$$;
+
+-- The prices in these service tiers, and the tiers that the catalog has no factors for. An admin's
+-- price for priority_request takes the place of the factors of the faster tiers.
+create or replace function devart_private.prices_in_tiers(
+    p_model devart.models, p_tiers jsonb, inout prices jsonb, out unknown_tiers text[]
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_known jsonb := coalesce(
+        (devart_private.catalog_entry(p_model.provider, p_model.upstream)).service_tiers,
+        (devart_private.catalog_entry(null, p_model.upstream)).service_tiers);
+    v_tier text;
+begin
+    for v_tier in select jsonb_array_elements_text(p_tiers) loop
+        if v_known -> v_tier is null
+            or prices ? 'priority_request' and v_tier not in ('flex', 'us') then
+            unknown_tiers := unknown_tiers || v_tier;
+            continue;
+        end if;
+        select jsonb_object_agg(p.key, devart_private.price_json(
+            round(coalesce(p.value -> 'usd', p.value)::numeric * f.factor, 15),
+            (p.value -> 'above_units')::numeric,
+            round((p.value -> 'usd_above')::numeric * f.factor, 15), p.value ? 'total_input'))
+        into prices
+        from jsonb_each(prices) p, lateral (
+            select coalesce((v_known -> v_tier -> case
+                when p.key = 'output_token' then 1
+                when p.key = 'cached_input_token' then 2
+                when p.key like '%token' then 0 end)::numeric, 1) as factor) f;
+    end loop;
+end
+$$;
+
+-- The price of a token in a call with so much input.
+create or replace function devart_private.token_price(p_prices jsonb, p_unit text, p_input bigint)
+returns numeric language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (case when p_input > (p.price -> 'above_units')::numeric then p.price -> 'usd_above'
+        else coalesce(p.price -> 'usd', p.price) end)::numeric
+    from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
+$$;
+
+-- reserve_model_call at the call's own prices. That function knows only the service's, so it is
+-- given the numbers of tokens that cost the same at those. A discount is not counted on, since the
+-- provider may not grant it.
+create or replace function devart_private.hold_model_call(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
+    p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_input_factor numeric := 1;
+    v_output_factor numeric := 1;
+    v_of_service jsonb;
+    v_prices jsonb;
+    v_in_tiers jsonb;
+    v_answer jsonb;
+    v_cap int;
+begin
+    if p_is_pattern or p_tiers <> '[]' then
+        v_of_service := devart_private.model_call_prices(p_model.id, null);
+        v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
+        v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
+        v_input_factor := coalesce(
+            devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+            / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
+        v_output_factor := greatest(1e-9, coalesce(
+            devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)
+            / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
+            1));
+    end if;
+    v_answer := devart_private.reserve_model_call(
+        p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
+        p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
+        least(ceil(p_least * v_output_factor), 2147483647)::int,
+        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds);
+    if v_prices is null or not (v_answer ->> 'admitted')::boolean then
+        return v_answer;
+    end if;
+    v_cap := least(p_most, floor((v_answer ->> 'output_cap')::int / v_output_factor));
+    update devart.holds h
+    set prices = v_prices, usage = jsonb_build_object(
+        p_input_unit, p_input_tokens, 'output_token', v_cap::bigint * p_choices)
+    where h.id = (v_answer ->> 'call_id')::uuid;
+    return v_answer || jsonb_build_object('output_cap', nullif(v_cap, 0));
+end
+$$;
+
+-- Pins the prices that the provider has applied on a call's hold, and returns the usage to settle.
+-- A stated cost is the unit billed_usd, beside which all others are free. A surcharge that the
+-- catalog does not know is a unit too, so that the call is marked unless an admin has priced it.
+create or replace function devart_private.reprice_model_call(
+    p_call devart.model_calls, p_usage jsonb, p_tiers jsonb, p_billed_usd numeric
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_prices jsonb;
+    v_unknown text[];
+begin
+    if p_billed_usd is not null then
+        select jsonb_object_agg(u.unit, 0) || '{"billed_usd": 1}' into v_prices
+        from jsonb_object_keys(p_usage) as u (unit);
+        p_usage := p_usage || jsonb_build_object('billed_usd', p_billed_usd);
+    else
+        select t.prices, t.unknown_tiers into v_prices, v_unknown
+        from devart.holds h, devart_private.prices_in_tiers(
+            devart_private.model_serving(p_call.service_id, p_call.model_asked), p_tiers,
+            h.prices) t
+        where h.id = p_call.id;
+        p_usage := p_usage || coalesce((
+            select jsonb_object_agg(
+                case u.tier when 'us' then 'regional_request' else 'priority_request' end, 1)
+            from unnest(v_unknown) as u (tier) where u.tier <> 'flex'), '{}');
+    end if;
+    update devart.holds h set prices = v_prices where h.id = p_call.id;
+    return p_usage;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/386_model_call_begin.sql ----
 
 begin;
@@ -19009,7 +19929,7 @@ set search_path = pg_catalog, pg_temp as $$
     where not exists (
         select from devart.model_calls c
         where c.task_id = p_task_id and c.attempt = failed.attempt
-          and c.outcome not in ('succeeded', 'disconnected')
+          and c.outcome not in ('succeeded', 'disconnected') and c.request_digest is not null
           and coalesce(c.status_code not in (400, 413, 422), true)
           and not exists (
               select from devart.model_calls again
@@ -19020,27 +19940,37 @@ $$;
 
 -- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
 -- received, unless the task has ended since, or failed in a way that a response may have caused.
--- Null if there is none.
-create or replace function devart_private.replay_model_call(p_call devart.model_calls)
+-- It also gets a response of its own attempt that the client did not receive: the client left, or
+-- says that it is retrying (p_is_retry) although no such request has failed. Null if there is none.
+drop function if exists devart_private.replay_model_call(devart.model_calls);
+create or replace function devart_private.replay_model_call(
+    p_call devart.model_calls, p_is_retry boolean
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_suspect int := devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count);
+    v_is_unseen boolean := p_is_retry and not exists (
+        select from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+          and c.request_digest = p_call.request_digest
+          and c.outcome not in ('running', 'succeeded'));
     v_original record;
     v_id uuid;
 begin
-    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response
+    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response,
+        b.stream
     into v_original
     from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
     where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-      and c.attempt > v_suspect and c.attempt < p_call.attempt
+      and c.attempt > v_suspect and (c.attempt < p_call.attempt or c.client_left or v_is_unseen)
       and c.retry_count <= p_call.retry_count
       and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
       and not exists (
           select from devart.model_calls r
           where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
       and devart_private.is_same_life(p_call.task_id, c.created_at)
-    order by c.id limit 1;
+    order by case when c.attempt < p_call.attempt or c.client_left then c.id end, c.id desc limit 1;
     if not found then
         return null;
     elsif v_original.outcome = 'running' then
@@ -19058,7 +19988,8 @@ begin
     returning c.id into v_id;
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_original.response);
+        'response', v_original.response,
+        'stream', case when p_call.streamed then v_original.stream end);
 end
 $$;
 
@@ -19100,16 +20031,24 @@ $$;
 create or replace function devart_private.record_unsent_call(
     p_call devart.model_calls, p_outcome devart.model_call_outcome, p_error text
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := devart.uuid_v7();
+begin
     insert into devart.model_calls (
-        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, outcome, cost_usd, error
     ) values (
-        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, p_call.service_id,
-        p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
+        v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
+        p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error
-    )
+    );
+    -- Those of tasks decide about replays.
+    if p_call.task_id is null then
+        perform devart_private.bound_refused_calls(v_id, p_call.agent_id);
+    end if;
+end
 $$;
 
 -- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
@@ -19149,7 +20088,8 @@ begin
         return v_answer;
     end if;
     v_answer := v_answer || devart_private.wait_for_budget(
-        p_call.task_id, p_call.agent_id, p_call.service_id, null, p_refusal - 'least_usd');
+        p_call.task_id, p_call.agent_id, p_call.service_id, null,
+        devart_private.with_headroom(p_call.task_id, p_refusal - 'least_usd'));
     update devart_private.budget_waits w set only_people = true
     where w.task_id = p_call.task_id and p_has_unusable_fallback;
     return v_answer;
@@ -19160,27 +20100,41 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
+-- p_options: tiers (the service tiers that it asks for), is_retry, and test_of (the model whose
+-- test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
---   replay             call_id, model, response
+--                      (null: leave the request as it is)
+--   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait
---   wait_for_response  an earlier attempt's identical call is still running: ask again soon
+--   wait_for_response  an identical call is still running: ask again soon
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
+drop function if exists devart_private.begin_model_call(
+    uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
+    boolean, float8);
 create or replace function devart_private.begin_model_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
     p_digest uuid, p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int,
-    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8
+    p_choices int, p_kinds jsonb, p_failed uuid[], p_may_wait boolean, p_hold_seconds float8,
+    p_options jsonb default '{}'
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
+    -- The longest reply that is assumed of a model whose limit is unknown.
+    v_assumed_output constant int := 128000;
+    v_is_retry constant boolean := p_options @> '{"is_retry": true}';
+    v_test_of constant uuid := p_options ->> 'test_of';
     v_least int;
+    v_most int;
+    v_name text;
+    v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
-    v_model record;
+    v_model devart.models;
     v_kind jsonb;
     v_fallbacks uuid[];
     v_answer jsonb;
@@ -19188,7 +20142,11 @@ declare
     v_has_unusable_fallback boolean := false;
 begin
     if v_caller.agent_id is null then
-        return '{"verdict": "refused", "code": "unauthenticated"}';
+        perform from devart.model_health h
+        where h.id = v_test_of and h.test_started_at is not null and h.test_result is null;
+        if not found or p_task_id is not null then
+            return '{"verdict": "refused", "code": "unauthenticated"}';
+        end if;
     end if;
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
@@ -19198,16 +20156,17 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
-    if v_call.attempt > 1 and p_failed = '{}' then
-        v_answer := devart_private.replay_model_call(v_call);
+    if p_task_id is not null and p_failed = '{}' and (v_call.attempt > 1 or v_is_retry or exists (
+        select from devart.model_calls c where c.task_id = p_task_id and c.client_left)) then
+        v_answer := devart_private.replay_model_call(v_call, v_is_retry);
         if v_answer is not null then
             return v_answer;
         end if;
     end if;
 
-    select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
-    from devart.service_registry s join devart.models m on m.id = s.id where s.name = p_model;
-    if not found then
+    v_model := devart_private.model_serving(
+        coalesce(v_test_of, devart_private.model_id_for(p_model)), p_model);
+    if v_model.id is null then
         return '{"verdict": "refused", "code": "model_not_found"}';
     end if;
     v_call.service_id := v_model.id;
@@ -19221,12 +20180,28 @@ begin
         if (p_kinds -> v_model.provider) is distinct from v_kind then
             v_has_unusable_fallback := true;
         elsif v_model.id <> all (p_failed) then
+            select s.name into v_name from devart.service_registry s where s.id = v_model.id;
+            v_is_pattern := strpos(v_name, '*') > 0;
+            v_most := least(p_most_output, v_model.max_output_tokens);
+            if p_most_output is null and not v_model.enforces_max_output then
+                -- No cap is needed if the budget affords the longest reply, and the API allows it.
+                if p_route <> 'messages' then
+                    v_answer := devart_private.hold_model_call(
+                        v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
+                        p_input_tokens, coalesce(v_most, v_assumed_output),
+                        coalesce(v_most, v_assumed_output), p_choices, p_hold_seconds
+                    ) - 'output_cap';
+                    exit when (v_answer ->> 'admitted')::boolean;
+                end if;
+                -- A modest cap. An unknown model may have a small context.
+                v_most := least(v_most, greatest(
+                    p_least_output, case when v_most is null then 4096 else 16384 end));
+            end if;
             v_least := greatest(p_least_output, case when p_may_wait then v_ample_output end);
             loop
-                v_answer := devart_private.reserve_model_call(
-                    v_model.id, v_call.service_id, v_call.agent_id, p_task_id, v_call.attempt,
-                    p_input_unit, p_input_tokens, v_least,
-                    least(p_most_output, v_model.max_output_tokens), p_choices, p_hold_seconds);
+                v_answer := devart_private.hold_model_call(
+                    v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least, v_most, p_choices, p_hold_seconds);
                 exit when (v_answer ->> 'admitted')::boolean or v_least = p_least_output;
                 if v_answer ->> 'code' = 'budget_exceeded'
                     and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
@@ -19242,15 +20217,14 @@ begin
         end if;
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
-        if v_fallbacks = '{}' or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown')
-            and p_failed = '{}' then
+        if v_fallbacks = '{}' or v_test_of is not null
+            or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
+        then
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
         end if;
-        select m.id, s.name::text, m.provider, m.upstream, m.max_output_tokens into v_model
-        from devart.service_registry s join devart.models m on m.id = s.id
-        where s.id = v_fallbacks[1];
+        v_model := devart_private.model_serving(v_fallbacks[1], p_model);
     end loop;
 
     insert into devart.model_calls (
@@ -19258,12 +20232,59 @@ begin
         streamed, request_digest, output_cap
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
-        v_call.agent_id, v_model.id, p_model, v_model.name, p_route, p_streamed, p_digest,
+        v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int
     );
     return v_answer || jsonb_build_object(
-        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_model.name,
+        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
         'provider', v_model.provider, 'upstream', v_model.upstream);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/387_model_call_refusals.sql ----
+
+begin;
+-- The record of calls that devart refuses, bounded so that a client in a loop cannot fill the disk.
+
+-- Notes a refused call, and deletes all but the agent's latest 100.
+create or replace function devart_private.bound_refused_calls(p_call_id uuid, p_agent_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.refused_calls values (p_call_id, p_agent_id);
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id = any (array(
+            select r.call_id from devart_private.refused_calls r
+            where r.agent_id = p_agent_id order by r.call_id desc offset 100))
+        for update skip locked));
+$$;
+
+-- Records a refusal that begin_model_call has not, as its client got it. The first three arguments
+-- are those of gateway_caller; nothing is recorded for an invalid key.
+create or replace function devart_private.record_refused_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
+    p_status_code int, p_error text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_id uuid := devart.uuid_v7();
+begin
+    if v_caller.agent_id is null then
+        return;
+    end if;
+    insert into devart.model_calls (
+        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, cost_usd, status_code, error
+    ) values (
+        v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
+        devart_private.model_id_for(p_model), p_model, p_model, p_route, p_streamed, 'refused', 0,
+        p_status_code, left(p_error, 1000)
+    );
+    perform devart_private.bound_refused_calls(v_id, v_caller.agent_id);
 end
 $$;
 reset role;
@@ -19295,6 +20316,13 @@ begin
           and (coalesce(t.status = 'CANCELLED', true)
                or exists (select from devart.stops s where s.scope = 'all')));
 end
+$$;
+
+-- Records that a task's client has disconnected from a call, which continues for its retry.
+create or replace function devart_private.note_client_left(p_call_id uuid)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart.model_calls c set client_left = true where c.id = p_call_id
 $$;
 
 -- Alerts once for each model and unit that has no price.
@@ -19332,19 +20360,21 @@ begin
     for no key update;
     if found then
         perform devart_private.watch_deferrals(
-            devart_private.put_service_off(p_service_id, v_until, 'the provider answered 429'));
+            devart_private.put_service_off(p_service_id, v_until, 'the provider returned 429'));
     end if;
 end
 $$;
 
 -- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
 -- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms and defer_seconds. Returns
--- the cost in US dollars. Calling it again changes nothing; a call that was presumed spent is
--- corrected.
+-- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds, tiers and
+-- billed_usd. Returns the cost in US dollars. Calling it again changes nothing; a call that was
+-- presumed spent is corrected.
+drop function if exists devart_private.finish_model_call(
+    uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
     p_id uuid, p_usage jsonb, p_result jsonb, p_member_digests uuid[], p_members text[],
-    p_message_digests uuid[], p_messages text[], p_response text
+    p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
 )
 returns numeric language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -19364,13 +20394,17 @@ begin
     -- Before the settlement, which locks budgets that other calls wait for.
     if devart_private.setting('record_model_bodies') = 'true' then
         v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id);
+        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.service_id);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
         insert into devart_private.model_bodies (
-            call_id, day, members, messages, known_messages, response)
+            call_id, day, members, messages, known_messages, response, stream)
         values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
-                p_message_digests[cardinality(p_message_digests)], v_known, p_response);
+                p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
+    end if;
+    if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
+        p_usage := devart_private.reprice_model_call(
+            v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
     end if;
 
     if p_usage is null and exists (
@@ -19390,7 +20424,8 @@ begin
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
     update devart.model_calls c
-    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome, usage = p_usage,
+    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
+        usage = p_usage - 'billed_usd',
         reasoning_tokens = (p_result ->> 'reasoning_tokens')::bigint, cost_usd = v_call.cost_usd,
         estimated = (p_result ->> 'estimated')::boolean,
         partly_priced = coalesce(v_settled ? 'unpriced', false),
@@ -19398,7 +20433,9 @@ begin
         status_code = (p_result ->> 'status_code')::int, error = p_result ->> 'error',
         first_byte_ms = (p_result ->> 'first_byte_ms')::int,
         duration_ms = (p_result ->> 'duration_ms')::int
-    where c.id = p_id;
+    where c.id = p_id
+    returning c.* into v_call;
+    perform devart_private.note_model_health(v_call);
     return v_call.cost_usd;
 end
 $$;
@@ -19494,7 +20531,7 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             format('templates.%s.%s', p_template ->> 'key', v_field),
-            format('names no service: %s', left(v_named, 100)));
+            format('refers to an unknown service: %s', left(v_named, 100)));
     end if;
     return v_service_id;
 end
@@ -19602,8 +20639,8 @@ begin
     returning w.* into v_workflow;
     if not found then
         perform devart_private.refuse_argument(
-            'workflow_id', format('names no workflow: %s', set_workflow_activation.workflow_id),
-            'P0002');
+            'workflow_id',
+            format('No workflow has the id %s.', set_workflow_activation.workflow_id), 'P0002');
     end if;
     return v_workflow;
 end
@@ -20748,7 +21785,7 @@ begin
     select w.* into v_workflow from devart.workflows w where w.id = p_workflow_id for key share;
     if not found then
         perform devart_private.refuse_argument(
-            'workflow_id', format('names no workflow: %s', p_workflow_id), 'P0002');
+            'workflow_id', format('No workflow has the id %s.', p_workflow_id), 'P0002');
     end if;
     v_variables := devart_private.fill_variables(
         v_workflow.variables_schema, coalesce(p_variables, '{}'));
@@ -20765,9 +21802,10 @@ begin
         perform devart_private.require_same_by_now(
             'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
         if not v_workflow.is_active then
-            perform devart_private.refuse_argument('workflow_id', format(
-                'names a workflow that is not active: %s, version %s', v_workflow.name,
-                v_workflow.version), '55000');
+            perform devart_private.refuse_argument(
+                'workflow_id',
+                format('Workflow %s, version %s, is not active.',
+                       v_workflow.name, v_workflow.version), '55000');
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
@@ -20847,7 +21885,7 @@ begin
     select r.status into v_status from devart.workflow_runs r
     where r.id = check_workflow_completion.run_id;
     if not found then
-        raise exception 'run_id names no run: %', check_workflow_completion.run_id
+        raise exception 'No run has the id %.', check_workflow_completion.run_id
             using errcode = 'P0002', detail = '{"field": "run_id"}';
     end if;
     return v_status;
@@ -20868,12 +21906,11 @@ begin
     select r.* into v_run from devart.workflow_runs r where r.id = p_run_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'run_id', format('names no run: %s', p_run_id), 'P0002');
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
     end if;
     if v_run.status <> all (p_states) then
         perform devart_private.refuse_argument(
-            'run_id', format('names a run that is %s and cannot be %s', v_run.status, p_verb),
-            '55000');
+            'run_id', format('The run is %s and cannot be %s.', v_run.status, p_verb), '55000');
     end if;
     return v_run;
 end
@@ -21219,7 +22256,7 @@ begin
     end if;
     if v_schedule.id is null then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', next_starts.schedule_id), 'P0002');
+            'schedule_id', format('No schedule has the id %s.', next_starts.schedule_id), 'P0002');
     end if;
     for v_place in 1 .. next_starts.n loop
         v_at := devart_private.next_start(v_schedule.cron, v_schedule.time_zone, v_at);
@@ -21248,6 +22285,7 @@ begin
     elsif not devart_private.sees_all() then
         return;
     end if;
+    perform devart_private.check_time_zone(preview_starts.time_zone);
     for v_place in 1 .. preview_starts.n loop
         v_at := devart_private.next_start(preview_starts.cron, preview_starts.time_zone, v_at);
         exit when v_at is null;
@@ -21396,7 +22434,8 @@ begin
     where s.id = update_schedule.schedule_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', update_schedule.schedule_id), 'P0002');
+            'schedule_id',
+            format('No schedule has the id %s.', update_schedule.schedule_id), 'P0002');
     end if;
     v_schedule := jsonb_populate_record(v_schedule, update_schedule.changes);
     update devart.schedules s
@@ -21420,7 +22459,8 @@ begin
     delete from devart.schedules s where s.id = delete_schedule.schedule_id;
     if not found then
         perform devart_private.refuse_argument(
-            'schedule_id', format('names no schedule: %s', delete_schedule.schedule_id), 'P0002');
+            'schedule_id',
+            format('No schedule has the id %s.', delete_schedule.schedule_id), 'P0002');
     end if;
 end
 $$;
@@ -22333,8 +23373,10 @@ begin
            -- It ends as soon as what compensates has.
            or r.reason is not null and not k.compensates);
     if found then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task of run %s, which went on without it: retry the run', v_run_id), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Run %s has continued without this task. Retry the run instead.',
+                   v_run_id), '55000');
     end if;
 end
 $$;
@@ -22377,7 +23419,9 @@ begin
     where t.workflow_id = v_from.workflow_id and t.key = fork_run.from_key and not t.compensates;
     if not found then
         perform devart_private.refuse_argument(
-            'from_key', format('names no template: %s', left(fork_run.from_key, 100)));
+            'from_key',
+            format('The workflow has no task template with the key %s.',
+                   left(fork_run.from_key, 100)));
     end if;
     v_before := array(
         with recursive earlier (position) as (
@@ -22404,8 +23448,10 @@ begin
       and n.status not in ('DONE', 'SKIPPED')
     limit 1;
     if found then
-        perform devart_private.refuse_argument('from_key', format(
-            'names a template after %s, which did not succeed in that run', v_open), '55000');
+        perform devart_private.refuse_argument(
+            'from_key',
+            format('Cannot fork from this task template: it comes after %s, which did not succeed '
+                   'in that run.', v_open), '55000');
     end if;
     select * into v_started from devart_private.start_run(
         v_from.workflow_id,
@@ -22508,8 +23554,10 @@ begin
         v_reader := devart_private.reader_of_task(old);
     end if;
     if v_reader is not null then
-        perform devart_private.refuse_argument('task_id', format(
-            'names a task whose result run %s may read, which has not ended', v_reader), '55000');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Run %s has not ended and may still read the result of this task.',
+                   v_reader), '55000');
     end if;
     return old;
 end
@@ -22818,13 +23866,13 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- An approval that nothing handles could not be decided, and would hold up the expiry of all
--- others. People are reminded when half of its time is over (726_approval_reminders.sql).
+-- others. People are reminded when half of its time is over (446_approval_alerts.sql).
 create or replace function devart_private.approvals_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
-        perform devart_private.refuse_argument('subject', 'names an unsupported approval subject');
+        perform devart_private.refuse_argument('subject', 'is not a supported approval subject');
     end if;
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
@@ -22923,11 +23971,11 @@ begin
     end if;
     if (p_decision = 'substitute') <> (p_service_id is not null) then
         perform devart_private.refuse_argument(
-            'service_id', 'must be given with decision substitute and with no other');
+            'service_id', 'is required for the decision substitute, and not allowed otherwise');
     end if;
     if (p_decision = 'delegate') <> (p_delegate_to is not null) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'must be given with decision delegate and with no other');
+            'delegate_to', 'is required for the decision delegate, and not allowed otherwise');
     end if;
 end
 $$;
@@ -22947,7 +23995,7 @@ begin
             'must be %s for subject %s', array_to_string(v_decisions, ' or '), p_approval.subject));
     end if;
     if p_decision in ('reject', 'revise') and coalesce(p_comment, '') !~ '[^[:space:]]' then
-        perform devart_private.refuse_argument('comment', 'must say why');
+        perform devart_private.refuse_argument('comment', 'must give a reason');
     end if;
 end
 $$;
@@ -22979,19 +24027,18 @@ begin
     select a.* into v_approval from devart.approvals a where a.id = p_approval_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', format('names no approval: %s', p_approval_id), 'P0002');
+            'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
     end if;
     if v_approval.status <> 'PENDING' or v_approval.expires_at <= clock_timestamp() then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval that is decided or expired', '55000');
+            'approval_id', 'The approval has already been decided or has expired.', '55000');
     end if;
     execute format(
             'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose subject has since been changed or deleted',
-            '55000');
+            'approval_id', 'The subject of the approval has been changed or deleted.', '55000');
     end if;
     return v_approval;
 end
@@ -23308,7 +24355,7 @@ begin
         where a.id = new.approval_id and new.voter = any (devart_private.approval_interested(a))
     ) then
         perform devart_private.refuse_argument(
-            'voter', 'must not approve their own request', '23514');
+            'voter', 'You cannot approve your own request.', '23514');
     end if;
     return null;
 end
@@ -23358,14 +24405,14 @@ begin
         where d.approval_id = p_approval.id and p_delegate in (d.delegator, d.delegate)
     ) or p_delegate = any (p_approval.eligible_people) then
         perform devart_private.refuse_argument(
-            'delegate_to', 'names a user who already has or had a vote on this request');
+            'delegate_to', 'The delegate already has or had a vote on this request.');
     end if;
     insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
     values (p_approval.id, v_person, p_delegate, p_comment);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
-            'delegate_to', format('names a user who cannot decide this request: %s', v_objection));
+            'delegate_to', format('The delegate cannot decide this request: %s', v_objection));
     end if;
     if not devart_private.can_be_approved(p_approval) then
         perform devart_private.refuse_argument('delegate_to', format(
@@ -23475,7 +24522,7 @@ set search_path = pg_catalog, pg_temp as $$
         'services', (
             select coalesce(jsonb_object_agg(s.name, jsonb_build_object(
                 'status', s.status,
-                'remaining_usd', case when s.hard_limit
+                'remaining_usd', case when s.hard_limit and s.budget_usd is not null
                     then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end,
                 'deferred', coalesce(s.deferred_until > now(), false))), '{}')
             from devart.service_registry s
@@ -23516,21 +24563,21 @@ declare
     v_failed text;
 begin
     if devart_private.has_own_handlers(p_approval.subject) then
-        return 'names an approval that already took effect when it was decided';
+        return 'The approval already took effect when it was decided.';
     elsif p_approval.status = 'PENDING' then
-        return 'names an approval that is not decided yet';
+        return 'The approval is not decided yet.';
     elsif p_approval.status <> 'APPROVED' then
-        return 'names an approval that was not granted';
+        return 'The approval was not granted.';
     elsif p_digest is distinct from p_approval.digest then
-        return 'names an approval of another action: the action must match the '
-            'approved one exactly';
+        return 'The approval is for another action. The action must match the '
+            'approved one exactly.';
     elsif p_approval.consumed_at is not null then
-        return 'names an approval that was used already';
+        return 'The approval has already been used.';
     elsif not devart_private.still_counts(p_approval) then
-        return 'names an approval that is no longer valid';
+        return 'The approval is no longer valid.';
     end if;
     v_failed := devart_private.failed_precondition(p_approval);
-    return 'names an approval whose precondition does not hold: ' || v_failed;
+    return 'A precondition does not hold: ' || v_failed;
 end
 $$;
 
@@ -23554,8 +24601,9 @@ begin
     select a.* into v_approval from devart.approvals a
     where a.id = consume_approval.approval_id for update;
     if not found then
-        perform devart_private.refuse_argument('approval_id', format(
-            'names no approval: %s', consume_approval.approval_id), 'P0002');
+        perform devart_private.refuse_argument(
+            'approval_id',
+            format('No approval has the id %s.', consume_approval.approval_id), 'P0002');
     end if;
     if devart_private.is_api_caller()
        and not devart.is_my_task_in_progress(v_approval.subject_id) then
@@ -23716,7 +24764,8 @@ returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case p_kind
         when 'approval' then coalesce(p_approval.cost_usd, (
-            select w.needed_usd from devart_private.budget_waits w
+            select greatest(w.needed_usd, (p_approval.detail ->> 'needed_usd')::numeric)
+            from devart_private.budget_waits w
             where w.task_id = p_approval.subject_id and p_approval.subject = 'budget'))
         when 'run' then devart.run_cost(p_id)
         when 'task' then (
@@ -23829,10 +24878,9 @@ begin
     select t.* into v_task from devart.tasks t where t.id = acknowledge_failure.task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', acknowledge_failure.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', acknowledge_failure.task_id), 'P0002');
     elsif v_task.status <> 'FAILED' then
-        perform devart_private.refuse_argument(
-            'task_id', 'names a task that has not failed', '55000');
+        perform devart_private.refuse_argument('task_id', 'The task has not failed.', '55000');
     end if;
     -- By then they have left the inbox by themselves.
     delete from devart_private.acknowledged_failures a
@@ -24190,9 +25238,8 @@ begin
     if not (v_verdict ->> 'admitted')::boolean then
         perform devart_private.refuse_argument(
             'approval_id',
-            format('names an approval whose amount cannot be reserved: %s',
-                   left(v_verdict ->> 'reason', 1000)),
-            '55000');
+            format('The requested amount cannot be reserved: %s',
+                   left(v_verdict ->> 'reason', 1000)), '55000');
     end if;
     if p_for_call then
         update devart.holds h set for_call = true where h.id = (v_verdict ->> 'hold_id')::uuid;
@@ -24211,12 +25258,13 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task_id uuid := p_approval.subject_id;
     v_wait devart_private.budget_waits;
+    v_headroom_usd numeric;
 begin
     perform t.id from devart.tasks t where t.id = v_task_id for no key update;
     select w.* into v_wait from devart_private.budget_waits w where w.task_id = v_task_id;
     if not found then
         perform devart_private.refuse_argument(
-            'approval_id', 'names an approval whose task is no longer waiting', '55000');
+            'approval_id', 'The task is no longer waiting for this approval.', '55000');
     end if;
     if p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.
@@ -24229,6 +25277,11 @@ begin
     perform devart_private.lock_services(
         array(select c.id from devart_private.substitute_chain(v_wait.service_id) c), true);
     if p_substitute is null then
+        -- The approved amount can be more than the task needs next (440_budget_amounts.sql).
+        v_headroom_usd :=
+            greatest((p_approval.detail ->> 'needed_usd')::numeric - v_wait.needed_usd, 0);
+        v_wait.needed_usd := v_wait.needed_usd + v_headroom_usd;
+        v_wait.call_usd := v_wait.call_usd + v_headroom_usd;
         perform devart_private.raise_budgets_for(v_wait);
     end if;
     if v_wait.needed_usd > coalesce(v_wait.call_usd, -1) then
@@ -24348,7 +25401,7 @@ begin
             'subject', 'must be sandbox, publish or command');
     end if;
     if p_action is null or octet_length(p_action) not between 1 and 262144 then
-        perform devart_private.refuse_argument('action', 'must have 1 byte to 256 KiB');
+        perform devart_private.refuse_argument('action', 'must be 1 byte to 256 KiB long');
     end if;
     if p_key is null then
         perform devart_private.refuse_argument('key', 'must be given');
@@ -24360,7 +25413,7 @@ begin
     end if;
     if p_quorum not between v_quorum and 20 then
         perform devart_private.refuse_argument(
-            'quorum', format('must be from %s, the setting approval_quorum, to 20', v_quorum));
+            'quorum', format('must be from %s (the setting approval_quorum) to 20', v_quorum));
     end if;
     -- Its parts, too: compared, a year has 360 days, and many of them less their days have none.
     if p_expires_in not between interval '1 minute' and interval '365 days'
@@ -24373,7 +25426,8 @@ begin
     end if;
     perform devart_private.check_list('preconditions', p_preconditions);
     if cardinality(p_preconditions) > 20 then
-        perform devart_private.refuse_argument('preconditions', 'must be at most 20 expressions');
+        perform devart_private.refuse_argument(
+            'preconditions', 'must contain at most 20 expressions');
     end if;
     perform devart_private.check_precondition(c) from unnest(p_preconditions) c;
 end
@@ -24389,9 +25443,10 @@ declare
         where devart_private.objection_to_vote(p_approval, p, 'approve') is null);
 begin
     if p_approval.eligible_people is not null and v_able < p_approval.quorum then
-        perform devart_private.refuse_argument('eligible_people', format(
-            'names %s who may decide this, but the quorum is %s: approvers must be supervisors or '
-            'admins other than the requester', v_able, p_approval.quorum));
+        perform devart_private.refuse_argument(
+            'eligible_people',
+            format('has too few eligible approvers (%s) for a quorum of %s: approvers must be '
+                   'supervisors or admins other than the requester', v_able, p_approval.quorum));
     end if;
 end
 $$;
@@ -24474,12 +25529,13 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.approvals as a (
         subject, subject_id, digest, action, key, summary, cost_usd, preconditions, quorum,
-        requested_by, eligible_role, eligible_people, on_expiry, expires_at, trust
+        requested_by, eligible_role, eligible_people, on_expiry, detail, expires_at, trust
     ) values (
         p_question.subject, p_question.subject_id, p_question.digest, p_question.action,
         p_question.key, p_question.summary, p_question.cost_usd, p_question.preconditions,
-        p_question.quorum, devart.my_id(), p_question.eligible_role, p_question.eligible_people,
-        p_question.on_expiry, now() + p_expires_in, (
+        p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
+        p_question.eligible_role, p_question.eligible_people,
+        p_question.on_expiry, p_question.detail, now() + p_expires_in, (
             select case when devart_private.may_speak_for_strangers(t)
                 then 'external' else 'internal' end::devart.task_trust
             from devart.tasks t where t.id = p_question.subject_id)
@@ -24671,7 +25727,7 @@ begin
     where g.id = end_grant.grant_id for update;
     if not found then
         perform devart_private.refuse_argument(
-            'grant_id', format('names no grant: %s', end_grant.grant_id), 'P0002');
+            'grant_id', format('No grant has the id %s.', end_grant.grant_id), 'P0002');
     end if;
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject = 'grant' and a.subject_id = end_grant.grant_id and a.status = 'PENDING';
@@ -24760,7 +25816,8 @@ begin
     ) values (
         p_question.subject, p_question.subject_id, p_question.digest, p_question.action,
         p_question.key, p_question.summary, p_question.cost_usd, p_question.preconditions,
-        p_question.quorum, devart.my_id(), p_question.on_expiry, 'APPROVED', 'approve', now(),
+        p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
+        p_question.on_expiry, 'APPROVED', 'approve', now(),
         now() + interval '1 hour', v_grant_id
     )
     returning a.* into p_question;
@@ -24901,24 +25958,30 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t where t.id = p_step.task_id
 $$;
 
+-- The comment with which an approver sent the step back; null if none did.
+create or replace function devart_private.note_on_step(p_task_id uuid, p_key text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(a.note, '')
+    from devart.task_steps s join devart.approvals a on a.subject_id = s.task_id
+    where s.task_id = p_task_id and s.key = p_key
+      and a.subject = 'step' and a.detail ->> 'step' = s.key and a.decision = 'revise'
+      and a.digest = devart_private.step_digest(s)
+      and devart_private.is_same_life(s.task_id, a.created_at)
+    order by a.created_at desc limit 1
+$$;
+
 -- Refuses to ask again about a step that people sent back, as long as its task is what it was and
 -- has not ended since: whoever begins it is told what they said. Errors: 55000.
 create or replace function devart_private.refuse_step_sent_back(p_task_id uuid, p_key text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_note text;
+    v_note text := devart_private.note_on_step(p_task_id, p_key);
 begin
-    select a.note into v_note
-    from devart.task_steps s join devart.approvals a on a.subject_id = s.task_id
-    where s.task_id = p_task_id and s.key = p_key
-      and a.subject = 'step' and a.detail ->> 'step' = s.key and a.decision = 'revise'
-      and a.digest = devart_private.step_digest(s)
-      and devart_private.is_same_life(s.task_id, a.created_at)
-    order by a.created_at desc limit 1;
-    if found then
+    if v_note is not null then
         perform devart_private.refuse_argument(
-            'key', format('names a step that an approver sent back: %s', v_note), '55000');
+            'key', format('An approver sent back this step: %s', v_note), '55000');
     end if;
 end
 $$;
@@ -25073,12 +26136,12 @@ begin
     select s.* into v_step from devart.task_steps s
     where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
     if not found then
-        perform devart_private.refuse_argument('key', 'names no step of the task', 'P0002');
+        perform devart_private.refuse_argument(
+            'key', 'The task has no step with this key.', 'P0002');
     end if;
     if v_step.status <> 'ASKED' then
         perform devart_private.refuse_argument(
-            'key', format('names a step that is %s: it needs no approval', v_step.status),
-            '55000');
+            'key', format('The step is %s and needs no approval.', v_step.status), '55000');
     end if;
     update devart.task_steps s
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()
@@ -25088,6 +26151,1248 @@ begin
         'reason', 'approval', 'decision', 'confirm'));
     return v_step;
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/440_budget_amounts.sql ----
+
+begin;
+-- The amount of a budget request: what the gateway asks for, and how an approver changes it. The
+-- amount is detail.needed_usd of the approval. The task still continues by itself as soon as there
+-- is money for the refused call alone (budget_waits.needed_usd).
+
+-- Adds headroom_usd to a refusal, so that approvers are asked for three such calls and for what the
+-- task has spent so far. Then it gets further with each approval, even if nothing is replayed.
+create or replace function devart_private.with_headroom(p_task_id uuid, p_refusal jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_refusal || jsonb_build_object(
+        'headroom_usd', 2 * (p_refusal ->> 'needed_usd')::numeric + greatest(sum(c.amount_usd), 0))
+    from devart.charges c
+    where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
+$$;
+
+-- Votes for a budget request with another amount. After the first vote, the amount can only be
+-- lowered. Errors: those of decide_approval, 22023 amount_usd.
+create or replace function devart.approve_budget(
+    approval_id uuid, amount_usd numeric, comment text default null
+)
+returns devart.approvals language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_least_usd numeric;
+begin
+    perform devart_private.require_supervisor('people');
+    perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
+    v_approval := devart_private.open_approval(approve_budget.approval_id);
+    select w.needed_usd into v_least_usd from devart_private.budget_waits w
+    where w.task_id = v_approval.subject_id and v_approval.subject = 'budget';
+    if not found then
+        perform devart_private.refuse_argument('amount_usd', 'applies only to budget requests');
+    elsif coalesce(approve_budget.amount_usd < v_least_usd, true) then
+        perform devart_private.refuse_argument('amount_usd', format(
+            'must be at least %s, which the task needs to continue', trim_scale(v_least_usd)));
+    elsif approve_budget.amount_usd > (v_approval.detail ->> 'needed_usd')::numeric
+          and exists (select from devart.approval_votes v where v.approval_id = v_approval.id) then
+        perform devart_private.refuse_argument('amount_usd', format(
+            'must be at most %s, which another approver has voted for',
+            v_approval.detail ->> 'needed_usd'));
+    end if;
+    update devart.approvals a
+    set detail = a.detail
+        || jsonb_build_object('needed_usd', devart.round_up_usd(approve_budget.amount_usd))
+    where a.id = v_approval.id;
+    return devart.decide_approval(v_approval.id, 'approve', approve_budget.comment);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/445_approval_summaries.sql ----
+
+begin;
+-- What an alert shows of an approval, and whether that is enough to decide it.
+
+-- Whether a message shows this text as it is: all of it fits (p_most characters, as the bridge cuts
+-- it), nothing in it is invisible or turns the direction of reading, and no long blank keeps the
+-- rest out of sight. Joiners and variants are fine where scripts and emoji need them. What is
+-- invisible is also in services/kit/src/invisible.rs.
+create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select case
+        when p_text is null then true
+        when char_length(p_text) > p_most then false
+        else p_text !~ (
+            '[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1160'
+            '\u17B4\u17B5\u180B-\u180F\u200B\u200E\u200F\u2028-\u202E\u2060-\u206F\u2800\u3164'
+            '\uFE00-\uFE0E\uFEFF\uFFA0\uFFF0-\uFFFB\U0001BCA0-\U0001BCA3\U0001D173-\U0001D17A'
+            '\U000E0000-\U000E0FFF]'
+            '|\r(?!\n)'
+            '|(?<![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF\uFE0F])'
+            '[\u200C\u200D]'
+            '|[\u200C\u200D](?![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF])'
+            '|(?<![\u00A9\u00AE\u203C-\u3299\U0001F000-\U0001FAFF])\uFE0F(?!\u20E3)'
+            '|[ \t\u00A0\u2000-\u200A\u202F\u205F\u3000]{60}|(\n[ \t\r]*){5}')
+    end
+$$;
+
+-- What people are shown of an exact action that they are asked about. is_whole: this is all of it,
+-- as it is. Otherwise no button may say yes to it: nor where a blank only looks like a space, or a
+-- Cyrillic or Greek letter among Latin ones like one of them.
+create or replace function devart_private.action_in_words(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select jsonb_build_object(
+        'summary', p_approval.summary, 'action', left(t.text, 1000),
+        'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
+            and t.text !~ ('[\t\r\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]'
+                '|[A-Za-z][\u0370-\u052F]|[\u0370-\u052F][A-Za-z]'),
+        'usd', p_approval.cost_usd::text)
+    from (
+        select coalesce(
+            devart_private.as_text(p_approval.action), encode(p_approval.action, 'hex'))
+    ) as t (text)
+$$;
+
+-- What people are shown of a task that they are asked about: all that they say yes to
+-- (devart_private.task_digest), as far as it fits.
+create or replace function devart_private.task_in_words(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'description', left(p_task.description, 1000), 'payload', left(w.payload, 1000),
+        'usd', p_task.estimated_cost_usd::text, 'service', w.service,
+        'capabilities', left(w.capabilities, 1000),
+        'is_whole', devart_private.is_shown_as_it_is(p_task.title, 200)
+            and devart_private.is_shown_as_it_is(p_task.description, 400)
+            and devart_private.is_shown_as_it_is(w.payload, 400)
+            and devart_private.is_shown_as_it_is(w.service, 200)
+            and devart_private.is_shown_as_it_is(w.capabilities, 200))
+    from (
+        select nullif(devart.readable_json(p_task.payload), '{}')::text as payload,
+            nullif(array_to_string(p_task.required_capabilities, ', '), '') as capabilities,
+            (select s.name from devart.service_registry s
+             where s.id = p_task.service_id) as service
+    ) w
+$$;
+
+-- What people are shown of an approval: what exactly is asked, and how it stands. is_open: it still
+-- takes votes. is_whole: this is all that is asked, as it is, so that a button may say yes to it.
+-- state: changes whenever the message must.
+create or replace function devart_private.approval_in_words(p_approval devart.approvals)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_votes int := (select count(*) from devart_private.votes_for(p_approval.id));
+    v_is_current boolean := false;
+    v_status text := p_approval.status;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_approval.subject_id;
+    if v_status = 'PENDING' then
+        execute format(
+                'select %s($1)', devart_private.approval_handler('is_current', p_approval.subject))
+            into v_is_current using p_approval;
+        if not v_is_current or p_approval.expires_at <= now() then
+            v_status := 'EXPIRED';
+        end if;
+    end if;
+    return jsonb_build_object(
+        'subject', p_approval.subject, 'subject_id', p_approval.subject_id,
+        'status', v_status, 'is_open', v_status = 'PENDING',
+        'state', format('%s %s', v_status, v_votes),
+        'quorum', p_approval.quorum, 'votes', v_votes,
+        'voters', (
+            select coalesce(jsonb_agg(v.voter order by v.at), '[]') from devart.approval_votes v
+            where v.approval_id = p_approval.id and v.approve = (v_status = 'APPROVED')),
+        'expires_at', p_approval.expires_at,
+        'decision', p_approval.decision, 'note', left(p_approval.note, 500),
+        'is_own_request', p_approval.is_own_request, 'title', v_task.title,
+        'is_from_outside', devart.approval_trust(p_approval) = 'external')
+        || case
+            when p_approval.action is not null then devart_private.action_in_words(p_approval)
+            when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
+            when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
+                || jsonb_build_object('reason', format(
+                    '%s: %s', p_approval.detail ->> 'step', p_approval.detail ->> 'question'))
+                || case when not devart_private.is_shown_as_it_is(
+                        p_approval.detail ->> 'step', 200)
+                    then '{"is_whole": false}' else '{}' end::jsonb
+            when p_approval.subject = 'budget' then (
+                select jsonb_build_object(
+                    'reason', left(p_approval.detail ->> 'reason', 1000),
+                    'usd', p_approval.detail ->> 'needed_usd', 'service', s.name,
+                    'is_whole', devart_private.is_shown_as_it_is(v_task.title, 200)
+                        and devart_private.is_shown_as_it_is(s.name, 200))
+                from (select (p_approval.detail ->> 'service_id')::uuid) d (service_id)
+                left join devart.service_registry s on s.id = d.service_id)
+            else (
+                select jsonb_build_object(
+                    'payload', left(d.text, 1000),
+                    'is_whole', devart_private.is_shown_as_it_is(d.text, 400))
+                from (select devart.readable_json(p_approval.detail)::text) d (text))
+        end;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/446_approval_alerts.sql ----
+
+begin;
+-- Alerts about new approvals, and reminders of those that are still pending.
+
+-- Tells people that they are asked, over each topic that takes alerts.
+create or replace function devart_private.tell_of_question(p_approval devart.approvals)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
+        'approval_id', p_approval.id, 'subject', p_approval.subject,
+        'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
+        'expires_at', p_approval.expires_at))
+$$;
+
+create or replace function devart_private.approvals_after_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.tell_of_question(new);
+    return null;
+end
+$$;
+
+create or replace trigger approvals_after_insert after insert on devart.approvals
+    for each row when (new.status = 'PENDING')
+    execute function devart_private.approvals_after_insert();
+
+-- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
+-- many times.
+create or replace function devart_private.remind_before_expiry()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_count int := 0;
+begin
+    for v_approval in
+        select a.* from devart.approvals a
+        where a.status = 'PENDING' and a.remind_at <= now()
+        order by a.remind_at limit 1000 for update skip locked
+    loop
+        update devart.approvals a
+        set remind_at = (
+            select r.at from (
+                select a.created_at + (a.expires_at - a.created_at) * 0.9 as at) r
+            where r.at > now())
+        where a.id = v_approval.id;
+        if v_approval.expires_at > now() then
+            perform devart_private.tell_of_question(v_approval);
+            v_count := v_count + 1;
+        end if;
+    end loop;
+    return v_count;
+end
+$$;
+
+-- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
+-- time, of all of them in one alert. Returns whether they are now.
+create or replace function devart_private.remind_of_approvals()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_pause interval;
+    v_oldest devart.approvals;
+begin
+    -- By its id, which is as old as the row: there is an index.
+    select a.* into v_oldest from devart.approvals a
+    where a.status = 'PENDING' order by uuid_send(a.id) limit 1;
+    if not found then
+        return 0;
+    end if;
+    v_pause := make_interval(
+        secs => devart_private.setting_number('approval_reminder_seconds')::float8);
+    if v_oldest.created_at > now() - v_pause or exists (
+        select from devart_private.maintenance m where m.approvals_reminded_at > now() - v_pause
+    ) then
+        return 0;
+    end if;
+    perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
+        'waiting', (select count(*) from (
+            select from devart.approvals a where a.status = 'PENDING' limit 1000) w),
+        'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
+        'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
+        'is_from_outside', devart.approval_trust(v_oldest) = 'external'));
+    update devart_private.maintenance m set approvals_reminded_at = now() where m.only_row;
+    return 1;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/450_tool_rules.sql ----
+
+begin;
+-- The tools of tool servers, and the rules that allow them, deny them or require approval.
+
+-- The rule with the most specific tool part applies, then that with the most specific server part,
+-- then the strictest. So "deny */delete_*" holds beside "allow github/*".
+create or replace view devart.tools with (security_invoker = true) as
+select s.name as server, t.name, t.description, t.effect,
+    coalesce(r.action, case t.effect when 'pure' then 'allow' else 'ask' end) as action,
+    r.pattern as rule
+from devart.tool_servers s
+join devart.server_tools t on t.server_id = s.id
+left join lateral (
+    select u.action, u.pattern from devart.tool_rules u
+    where s.name || '/' || t.name
+        like replace(replace(replace(u.pattern, '%', ' %'), '_', ' _'), '*', '%') escape ' '
+    order by strpos(split_part(u.pattern, '/', 2), '*') = 0 desc,
+        char_length(replace(split_part(u.pattern, '/', 2), '*', '')) desc,
+        char_length(replace(u.pattern, '*', '')) desc,
+        array_position('{deny,ask,allow}', u.action)
+    limit 1
+) r on true;
+
+-- Adds a rule, or changes the action of the rule with this pattern.
+-- Errors: 22023 an invalid pattern or action, 42501 not an admin.
+create or replace function devart.set_tool_rule(pattern text, action text)
+returns devart.tool_rules language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_rule devart.tool_rules;
+begin
+    perform devart_private.require_admin('people');
+    perform devart_private.check_length('pattern', set_tool_rule.pattern, 200);
+    if coalesce(set_tool_rule.pattern, '') !~ '^[A-Za-z0-9_.*-]+/[^[:space:]]+$' then
+        perform devart_private.refuse_argument(
+            'pattern', 'must have the form SERVER/TOOL, such as github/create_*');
+    end if;
+    if coalesce(set_tool_rule.action, '') not in ('allow', 'ask', 'deny') then
+        perform devart_private.refuse_argument('action', 'must be allow, ask or deny');
+    end if;
+    insert into devart.tool_rules as r (pattern, action)
+    values (set_tool_rule.pattern, set_tool_rule.action)
+    on conflict on constraint tool_rules_pattern_key do update set action = excluded.action
+    returning r.* into v_rule;
+    return v_rule;
+end
+$$;
+
+-- Errors: P0002 no such rule, 42501 not an admin.
+create or replace function devart.delete_tool_rule(rule_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin('people');
+    delete from devart.tool_rules r where r.id = delete_tool_rule.rule_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'rule_id', format('No tool rule has the id %s.', delete_tool_rule.rule_id), 'P0002');
+    end if;
+end
+$$;
+
+create or replace trigger tool_rules_audit after insert or update or delete on devart.tool_rules
+    for each row execute function devart_private.audit();
+reset role;
+commit;
+
+-- ---- sql/idempotent/451_tool_servers.sql ----
+
+begin;
+-- What the gateway reports about its tool servers, and which of their tools a caller is offered.
+
+-- The service of a tool server, which is created with a price of zero for each call.
+create or replace function devart_private.tool_server_service(p_name text)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := (select s.id from devart.tool_servers s where s.name = p_name);
+begin
+    if v_id is not null then
+        return v_id;
+    end if;
+    insert into devart.service_registry (name, description)
+    values ('mcp:' || p_name, 'Tool server')
+    on conflict on constraint service_registry_name_key do nothing;
+    select s.id into v_id from devart.service_registry s where s.name = 'mcp:' || p_name;
+    if not devart_private.has_prices(v_id, '{"call": 1}') then
+        perform devart_private.as_devart(
+            'select to_jsonb(devart.set_service_price(($1 ->> 0)::uuid, ''call'', 0))',
+            jsonb_build_array(v_id));
+    end if;
+    return v_id;
+end
+$$;
+
+-- Records the result of connecting to a server: its tools (an array of name, description and
+-- effect), or else the error.
+create or replace function devart_private.report_tool_server(
+    p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := devart_private.tool_server_service(p_name);
+begin
+    insert into devart.tool_servers (id, name, untrusted, replay, last_error)
+    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000))
+    on conflict (id) do update
+        set untrusted = excluded.untrusted, replay = excluded.replay,
+            last_error = excluded.last_error, reported_at = excluded.reported_at;
+    if p_tools is null then
+        return;
+    end if;
+    delete from devart.server_tools t
+    where t.server_id = v_id
+      and t.name not in (select e ->> 'name' from jsonb_array_elements(p_tools) e);
+    insert into devart.server_tools as t (server_id, name, description, effect)
+    select distinct on (n.name) v_id, n.name, left(n.description, 1000), n.effect
+    from jsonb_to_recordset(p_tools) as n (name text, description text, effect devart.step_effect)
+    where char_length(n.name) between 1 and 128
+    order by n.name, n.effect desc
+    on conflict (server_id, name) do update
+        set description = excluded.description, effect = excluded.effect
+        where (t.description, t.effect) is distinct from (excluded.description, excluded.effect);
+end
+$$;
+
+-- The names of the server's tools that the caller may use; null if its key is not valid. The first
+-- three arguments are those of gateway_caller. Only a task can wait for approval.
+create or replace function devart_private.gateway_tools(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_server text
+)
+returns text[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+        return null;
+    end if;
+    return array(
+        select t.name from devart.tools t
+        where t.server = p_server
+          and (t.action = 'allow' or t.action = 'ask' and p_task_id is not null));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/452_tool_call_records.sql ----
+
+begin;
+-- The record of tool calls. A task's call is also a step, named by the tool, a digest of its
+-- arguments, and its number among identical calls. The step has the state and the record has the
+-- result.
+
+create or replace function devart_private.tool_name(p_call devart.tool_calls)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_call.server || '/', '') || p_call.tool
+$$;
+
+create or replace function devart_private.tool_digest(p_call devart.tool_calls)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(sha256(convert_to(
+        devart_private.tool_name(p_call) || ' ' || p_call.arguments, 'UTF8')), 'hex'), 32)::uuid
+$$;
+
+create or replace function devart_private.tool_step_key(p_call devart.tool_calls)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('tool:%s:%s:%s', replace(left(devart_private.tool_name(p_call), 140), '/', ':'),
+        replace(p_call.digest::text, '-', ''), p_call.occurrence)
+$$;
+
+-- Inserts the call, and returns the verdict with call_id, error and approval_id.
+create or replace function devart_private.record_tool_call(
+    p_call devart.tool_calls, p_verdict text, p_outcome text, p_error text default null
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.id := coalesce(p_call.id, devart.uuid_v7());
+    p_call.outcome := p_outcome;
+    p_call.error := p_error;
+    p_call.untrusted := p_outcome = 'running' and p_call.untrusted is true;
+    p_call.abandoned := false;
+    p_call.created_at := clock_timestamp();
+    p_call.finished_at := case when p_outcome <> 'running' then p_call.created_at end;
+    if p_call.replay_of is not null
+       or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
+        p_call.arguments := null;
+    end if;
+    insert into devart.tool_calls values (p_call.*);
+    return jsonb_build_object(
+        'verdict', p_verdict, 'call_id', p_call.id, 'error', p_error,
+        'approval_id', p_call.approval_id);
+end
+$$;
+
+-- Answers a call with the outcome of an earlier one.
+create or replace function devart_private.replay_tool_call(
+    p_call devart.tool_calls, p_original devart.tool_calls
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.replay_of := p_original.id;
+    p_call.effect := coalesce(p_original.effect, p_call.effect);
+    return devart_private.record_tool_call(p_call, 'replay', p_original.outcome, p_original.error)
+        || jsonb_build_object('result', p_original.result);
+end
+$$;
+
+-- Writes the step of a call whose task is locked.
+create or replace function devart_private.write_tool_step(
+    p_call devart.tool_calls, p_status devart.step_status
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart.task_steps as s (task_id, key, effect, status, attempt, finished_at)
+    values (p_call.task_id, devart_private.tool_step_key(p_call), p_call.effect, p_status,
+            p_call.attempt, case when p_status <> 'RUNNING' then clock_timestamp() end)
+    on conflict (task_id, key) do update
+        set effect = excluded.effect, status = excluded.status, attempt = excluded.attempt,
+            tries = least(s.tries, 999999999) + 1, started_at = excluded.started_at,
+            finished_at = excluded.finished_at, trust = 'internal', repository = null;
+end
+$$;
+
+-- Deletes up to p_limit calls without a task that are older than retention_days_model_bodies.
+-- Returns how many. A task's calls stay as long as the task, which may replay them.
+create or replace function devart_private.forget_old_tool_calls(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    delete from devart.tool_calls c where c.id = any (array(
+        select o.id from devart.tool_calls o
+        where o.task_id is null and o.id < devart_private.first_id_at(greatest(
+            devart_private.retention_begin('retention_days_tasks'),
+            devart_private.retention_begin('retention_days_model_bodies'), 'epoch'))
+        order by o.id limit p_limit));
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/453_tool_approvals.sql ----
+
+begin;
+-- Approvals of tool calls. A first run needs the approval of an exact action, "TOOL ARGUMENTS"
+-- (432_approval_action.sql). A second run needs that of a step (439_approval_step.sql).
+
+-- An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
+create or replace function devart_private.tool_approval_request(p_call devart.tool_calls)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_name text := devart_private.tool_name(p_call);
+    v_request devart.approvals;
+begin
+    v_request.action := convert_to(v_name || ' ' || p_call.arguments, 'UTF8');
+    if octet_length(v_request.action) > 262144 then
+        v_request.action := convert_to(format(
+            '%s %s [cut: the console shows all arguments; SHA-256 %s]', v_name,
+            left(p_call.arguments, 60000), encode(sha256(v_request.action), 'hex')), 'UTF8');
+    end if;
+    v_request.subject := 'command';
+    v_request.subject_id := p_call.task_id;
+    v_request.digest := sha256(v_request.action);
+    v_request.key := devart_private.tool_step_key(p_call);
+    v_request.summary := 'Call the tool ' || v_name;
+    v_request.preconditions := '{}';
+    v_request.quorum := devart_private.setting_number('approval_quorum');
+    v_request.on_expiry := 'reject';
+    v_request.requested_by := p_call.agent_id;
+    v_request.detail := jsonb_build_object('tool', v_name, 'tool_call_id', p_call.id);
+    return v_request;
+end
+$$;
+
+-- Whether the task has untrusted input, so that its `once` calls need approval. An approval of the
+-- task itself does not cover what an untrusted server returned afterwards.
+create or replace function devart_private.has_untrusted_input(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    select case when r.task_ids is null then 'internal' else 'external' end, r.repository
+    into v_task.trust, v_task.repository
+    from devart_private.reached_from_outside(array[p_task_id], devart.my_agent_id()) r;
+    return v_task.trust = 'external' and (
+        devart_private.requires_approval_outside(v_task, 'once')
+        or exists (select from devart.tool_calls c where c.task_id = p_task_id and c.untrusted));
+end
+$$;
+
+-- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
+-- any), ask or rejected. A rejection stands even if the call no longer needs approval.
+create or replace function devart_private.authorize_tool_call(
+    p_call devart.tool_calls, p_needs_approval boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_needed boolean := p_needs_approval
+        or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
+    v_request devart.approvals;
+    v_approval devart.approvals;
+begin
+    if not v_is_needed and p_call.attempt = 1 then
+        return '{"verdict": "run"}';
+    end if;
+    v_request := devart_private.tool_approval_request(p_call);
+    v_approval := devart_private.answer_to(v_request);
+    if v_approval.status <> 'APPROVED' then
+        p_call.approval_id := v_approval.id;
+        return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+            case v_approval.decision
+                when 'expire' then 'The tool %s did not run: the approval request expired.'
+                when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
+                else 'The tool %s did not run. The approver rejected the call: %s' end,
+            p_call.tool, v_approval.note));
+    end if;
+    if v_approval.id is null or v_approval.consumed_at is not null then
+        if not v_is_needed then
+            return '{"verdict": "run"}';
+        end if;
+        v_approval := devart_private.answer_by_grant(v_request);
+    end if;
+    return case when v_approval.id is null then '{"verdict": "ask"}'
+        else jsonb_build_object('verdict', 'run', 'approval_id', v_approval.id) end;
+end
+$$;
+
+-- Decides about a `once` call that may have run. The verdict is run, ask_again or rejected.
+create or replace function devart_private.authorize_second_run(p_call devart.tool_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := devart_private.tool_step_key(p_call);
+    v_note text := devart_private.note_on_step(p_call.task_id, v_key);
+begin
+    if devart_private.step_is_allowed(p_call.task_id, v_key) then
+        return '{"verdict": "run", "effect": "once"}';
+    elsif v_note is null then
+        return '{"verdict": "ask_again"}';
+    end if;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+        'The outcome of this call of %s is unknown, and the approver did not let it run again: %s',
+        p_call.tool, v_note));
+end
+$$;
+
+-- Suspends the task for the verdict ask or ask_again. The verdict is waiting, or busy while other
+-- steps of the attempt run, whose results would be lost.
+create or replace function devart_private.ask_about_tool_call(
+    p_call devart.tool_calls, p_verdict text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_lease_token uuid := (
+        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
+        where t.id = p_call.task_id);
+    v_request devart.approvals;
+begin
+    if exists (
+        select from devart.task_steps s
+        where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
+    ) then
+        return '{"verdict": "busy"}';
+    end if;
+    p_call.id := devart.uuid_v7();
+    p_call.effect := 'once';
+    v_request := devart_private.tool_approval_request(p_call);
+    if p_verdict = 'ask' then
+        p_call.approval_id := (devart_private.ask_for_action(
+            v_request, v_lease_token, make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+    else
+        p_call.approval_id :=
+            devart_private.ask_about_step(p_call.task_id, v_lease_token, v_request.key);
+        update devart.approvals a
+        set detail = a.detail || v_request.detail, summary = format(
+            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
+        where a.id = p_call.approval_id;
+    end if;
+    return devart_private.record_tool_call(p_call, 'waiting', 'waiting');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/454_tool_call_decisions.sql ----
+
+begin;
+-- Whether a task's tool call is replayed, runs, or needs a user. Function tools and tool servers
+-- share these rules. The caller has locked the task.
+
+-- The latest run of the call's step, or the run whose result the step was given.
+create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select o from devart.tool_calls o where o.id = (
+            select coalesce(c.replay_of, c.id) from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.digest = p_call.digest
+              and c.occurrence = p_call.occurrence
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+            order by c.created_at desc limit 1));
+end
+$$;
+
+-- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
+-- which it may have caused.
+create or replace function devart_private.is_error_replayed(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_run.outcome = 'failed' and p_run.retry_count = p_call.retry_count
+        and devart_private.is_same_life(p_call.task_id, p_run.created_at)
+$$;
+
+-- Returns an object whose verdict is one of:
+--   replay, rejected  final, and recorded
+--   run               pass it to start_tool_call
+--   ask, ask_again    pass it to ask_about_tool_call
+--   running           call_id is this call, and has not finished
+-- Without p_replays, calls of earlier attempts run again unless they needed approval.
+create or replace function devart_private.decide_tool_call(
+    p_call devart.tool_calls, p_needs_approval boolean, p_replays boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := devart_private.tool_step_key(p_call);
+    v_step devart.task_steps;
+    v_run devart.tool_calls;
+begin
+    select s.* into v_step from devart.task_steps s
+    where s.task_id = p_call.task_id and s.key = v_key;
+    if found then
+        v_run := devart_private.last_tool_run(p_call);
+    end if;
+    if v_run.outcome = 'running' then
+        -- The gateway finishes a call after its attempt has ended. An agent cannot.
+        if v_run.server is not null or v_run.attempt = p_call.attempt then
+            return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
+        end if;
+        update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
+    end if;
+    if v_run.id is null or not p_replays and v_run.attempt < p_call.attempt
+       and v_run.approval_id is null and not p_needs_approval then
+        return devart_private.authorize_tool_call(p_call, p_needs_approval);
+    end if;
+
+    if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
+        -- A user confirmed that it happened.
+        update devart.tool_calls c
+        set outcome = 'succeeded', error = null, result = case
+            when c.server is null then coalesce(v_step.result::text, 'null')
+            else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
+                'type', 'text', 'text', coalesce(
+                    v_step.result #>> '{}', 'A user confirmed that this call succeeded.'))),
+                'structuredContent',
+                case jsonb_typeof(v_step.result) when 'object' then v_step.result end)::text end
+        where c.id = v_run.id returning c.* into v_run;
+    end if;
+    if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
+        if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
+            perform devart_private.mark_external(array[p_call.task_id], v_step.repository);
+        end if;
+        return devart_private.replay_tool_call(p_call, v_run);
+    elsif 'once' in (v_step.effect, v_run.effect, p_call.effect) then
+        return devart_private.authorize_second_run(p_call);
+    end if;
+    return devart_private.authorize_tool_call(p_call, p_needs_approval);
+end
+$$;
+
+-- Records that a call with the verdict run is running, and uses up its approval.
+create or replace function devart_private.start_tool_call(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.approval_id := p_decision ->> 'approval_id';
+    if p_call.approval_id is not null or p_decision ->> 'effect' = 'once' then
+        p_call.effect := 'once';
+        update devart.approvals a
+        set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
+        where a.id = p_call.approval_id;
+    end if;
+    if p_call.task_id is not null then
+        perform devart_private.write_tool_step(p_call, 'RUNNING');
+    end if;
+    if p_call.effect = 'once' then
+        perform devart_private.begin_action(p_call.agent_id, p_call.task_id);
+    end if;
+    return devart_private.record_tool_call(p_call, 'run', 'running');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/455_function_tools.sql ----
+
+begin;
+-- Tools that an agent runs itself: the functions behind sdk.tool.
+
+-- Errors: 22023 the text is not JSON, or is longer than 1 MiB.
+create or replace function devart_private.check_json_text(p_field text, p_text text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if octet_length(p_text) > 1048576 then
+        perform devart_private.refuse_argument(p_field, 'must not be longer than 1 MiB');
+    end if;
+    perform p_text::json;
+exception when invalid_text_representation or statement_too_complex then
+    perform devart_private.refuse_argument(p_field, 'must be JSON text');
+end
+$$;
+
+-- Decides about a call of a function tool. arguments: the canonical JSON text of an object.
+-- occurrence: the call's number among this attempt's calls with the same tool and arguments.
+-- The verdict is one of:
+--   run       run it, then call finish_tool_call
+--   replay    an earlier attempt ran it, with this result or error
+--   rejected  it must not run; error says why
+--   busy      it needs a user, but other steps are running: call again when they have finished
+--   waiting   the task awaits approval_id, and its lease has ended
+-- Errors: those of begin_step.
+create or replace function devart.begin_tool_call(
+    task_id uuid, lease_token uuid, tool text, arguments text default '{}',
+    occurrence int default 1, effect text default 'idempotent', approval boolean default false
+)
+returns table (verdict text, call_id uuid, result text, error text, approval_id uuid)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_call devart.tool_calls;
+    v_decision jsonb;
+begin
+    v_call.attempt := devart_private.lock_lease(task_id, lease_token);
+    perform devart_private.check_length('tool', coalesce(tool, ''), 128);
+    perform devart_private.check_json_text('arguments', arguments);
+    if tool ~ '[/[:space:]]' then
+        perform devart_private.refuse_argument('tool', 'must not contain a slash or a space');
+    elsif left(arguments, 1) is distinct from '{' then
+        perform devart_private.refuse_argument('arguments', 'must be a JSON object');
+    elsif coalesce(occurrence, 0) < 1 then
+        perform devart_private.refuse_argument('occurrence', 'must be 1 or more');
+    elsif coalesce(effect, '') not in ('pure', 'idempotent', 'once') then
+        perform devart_private.refuse_argument('effect', 'must be pure, idempotent or once');
+    elsif approval is null then
+        perform devart_private.refuse_argument('approval', 'must be true or false');
+    end if;
+    select t.id, t.agent_id, t.retry_count into v_call.task_id, v_call.agent_id, v_call.retry_count
+    from devart.tasks t where t.id = task_id;
+    v_call.tool := tool;
+    v_call.arguments := arguments;
+    v_call.digest := devart_private.tool_digest(v_call);
+    v_call.occurrence := occurrence;
+    v_call.effect := case when approval then 'once' else effect end;
+
+    v_decision := devart_private.decide_tool_call(v_call, approval, true);
+    if v_decision ->> 'verdict' = 'run' then
+        v_decision := devart_private.start_tool_call(v_call, v_decision);
+    elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
+        v_decision := devart_private.ask_about_tool_call(v_call, v_decision ->> 'verdict');
+    elsif v_decision ->> 'verdict' = 'running' then
+        -- The response to the first request was lost.
+        v_decision := v_decision || '{"verdict": "run"}';
+    end if;
+    return query select d.* from jsonb_to_record(v_decision)
+        as d (verdict text, call_id uuid, result text, error text, approval_id uuid);
+end
+$$;
+
+-- Saves the outcome of a call that begin_tool_call let run: its result as JSON text, or its error.
+-- The first outcome stays. Errors: those of complete_step, P0002 no such call.
+create or replace function devart.finish_tool_call(
+    task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_attempt int := devart_private.lock_lease(task_id, lease_token);
+    v_call devart.tool_calls;
+begin
+    perform devart_private.check_json_text('result', result);
+    select c.* into v_call from devart.tool_calls c
+    where c.id = call_id and c.task_id = task_id and c.attempt = v_attempt and c.server is null;
+    if not found then
+        perform devart_private.refuse_argument(
+            'call_id', format('This attempt has no tool call with the id %s.', call_id), 'P0002');
+    elsif v_call.outcome <> 'running' then
+        return;
+    elsif error is null then
+        perform devart.complete_step(task_id, lease_token, devart_private.tool_step_key(v_call));
+    else
+        perform devart.fail_step(task_id, lease_token, devart_private.tool_step_key(v_call), error);
+    end if;
+    update devart.tool_calls c
+    set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
+        error = left(error, 10000), finished_at = clock_timestamp()
+    where c.id = call_id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/456_server_call_begin.sql ----
+
+begin;
+-- Admitting a call of a tool server, for the gateway.
+
+-- The previous identical call of the attempt, from which this one gets its number. With p_resumed
+-- the agent continues a session instead of starting over, so all attempts count. A call that was
+-- not sent, or whose outcome is unknown, leaves its number to the next.
+create or replace function devart_private.previous_tool_call(
+    p_call devart.tool_calls, p_resumed boolean
+)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select c from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and (p_resumed or c.attempt = p_call.attempt)
+          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
+        order by c.occurrence desc, c.created_at desc limit 1);
+end
+$$;
+
+-- Answers a client that repeats a call which is still running, or whose result it did not wait for.
+-- The repetition becomes a step of its own, so that no later attempt sends it either. Null if this
+-- call is not a repetition.
+create or replace function devart_private.repeat_tool_call(
+    p_call devart.tool_calls, p_previous devart.tool_calls, p_awaited_id uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first devart.tool_calls;
+begin
+    if p_previous.outcome = 'running' then
+        return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
+    elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
+        v_first := devart_private.last_tool_run(p_previous);
+        perform devart_private.write_tool_step(p_call, case v_first.outcome
+            when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
+        return devart_private.replay_tool_call(p_call, v_first);
+    end if;
+    return null;
+end
+$$;
+
+-- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
+create or replace function devart_private.pay_for_tool_call(
+    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_hold jsonb := devart_private.reserve_model_call(
+        p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
+        0, 1, p_hold_seconds);
+begin
+    if (v_hold ->> 'admitted')::boolean then
+        p_call.id := v_hold ->> 'call_id';
+        return devart_private.start_tool_call(p_call, p_decision);
+    end if;
+    if p_call.task_id is not null
+       and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
+        p_call.approval_id := devart_private.wait_for_budget(
+            p_call.task_id, p_call.agent_id, p_service_id, null,
+            devart_private.with_headroom(p_call.task_id, v_hold - 'least_usd')) ->> 'approval_id';
+        -- A tool call cannot use a fallback service, so its money must not resume the task.
+        update devart_private.budget_waits w set only_people = true
+        from devart.service_registry s
+        where w.task_id = p_call.task_id and s.id = p_service_id
+          and s.substitute_service_id is not null;
+    end if;
+    return devart_private.record_tool_call(
+        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
+        format('The tool %s did not run: %s', p_call.tool, v_hold ->> 'reason'));
+end
+$$;
+
+-- Decides about a call. The first three arguments are those of gateway_caller. p_state has
+-- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
+-- failed to open one) and awaited_id (the call_id of an earlier verdict running).
+--
+-- Returns an object whose verdict is one of those of begin_tool_call, or:
+--   connect          open a session and ask again, so that a server that is down uses no approval
+--   running          ask again soon
+--   refused          with error
+--   unauthenticated
+create or replace function devart_private.begin_server_call(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_tool text, p_arguments text,
+    p_state jsonb
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_tool record;
+    v_call devart.tool_calls;
+    v_previous devart.tool_calls;
+    v_decision jsonb := '{"verdict": "run"}';
+    v_problem text;
+begin
+    if v_caller.agent_id is null then
+        return '{"verdict": "unauthenticated"}';
+    end if;
+    select s.id, s.untrusted, s.replay, t.effect, t.action into v_tool
+    from devart.tools t join devart.tool_servers s on s.name = t.server
+    where t.server = p_server and t.name = p_tool;
+    v_call.task_id := p_task_id;
+    v_call.attempt := v_caller.attempt;
+    v_call.retry_count := v_caller.retry_count;
+    v_call.agent_id := v_caller.agent_id;
+    v_call.server := p_server;
+    v_call.tool := left(p_tool, 128);
+    v_call.arguments := case when octet_length(p_arguments) <= 1048576 then p_arguments end;
+    v_call.effect := case v_tool.action when 'allow' then v_tool.effect else 'once' end;
+    v_call.untrusted := v_tool.untrusted;
+    v_problem := case
+        when p_state ->> 'connect_error' is not null then p_state ->> 'connect_error'
+        when v_tool.id is null then format('the server %s has no such tool.', p_server)
+        when v_tool.action = 'deny' then 'a rule denies it.'
+        when v_tool.action = 'ask' and p_task_id is null
+            then 'it needs approval, and only a task can wait for that. Use a task''s gateway key.'
+        when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+    if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
+        -- The server's tools may not have been reported yet.
+        return '{"verdict": "connect"}';
+    elsif v_problem is not null then
+        return devart_private.record_tool_call(v_call, 'refused', 'refused',
+            format('The tool %s did not run: %s', v_call.tool, v_problem));
+    end if;
+
+    if p_task_id is not null then
+        v_call.digest := devart_private.tool_digest(v_call);
+        v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
+        v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        v_decision := coalesce(
+            devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
+            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', v_tool.replay));
+    end if;
+    if v_decision ->> 'verdict' in ('ask', 'ask_again') then
+        return devart_private.as_devart(
+            'select devart_private.ask_about_tool_call(
+                 jsonb_populate_record(null::devart.tool_calls, $1), $1 ->> ''verdict'')',
+            to_jsonb(v_call) || v_decision);
+    elsif v_decision ->> 'verdict' <> 'run' then
+        return v_decision;
+    elsif not p_state @> '{"connected": true}' then
+        return '{"verdict": "connect"}';
+    end if;
+    return devart_private.pay_for_tool_call(
+        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/457_server_call_finish.sql ----
+
+begin;
+-- The end of a call of a tool server: its charge, its record and its step.
+
+-- Ends the call's step, unless a user is deciding about it or it has started again.
+create or replace function devart_private.end_tool_step(p_call devart.tool_calls)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := devart_private.tool_step_key(p_call);
+begin
+    update devart.task_steps s
+    set status = case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end
+            ::devart.step_status,
+        error = p_call.error, finished_at = p_call.finished_at, hold_id = p_call.id,
+        cost_usd = p_call.cost_usd
+    where s.task_id = p_call.task_id and s.key = v_key and s.status in ('RUNNING', 'FAILED')
+      and s.started_at <= p_call.created_at;
+end
+$$;
+
+-- p_outcome: succeeded, failed, or unknown if the server did not respond. p_abandoned: the client
+-- did not wait for the result. Needs no lease, so the call of a crashed agent is not lost. Calling
+-- it again changes nothing.
+create or replace function devart_private.finish_server_call(
+    p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_call devart.tool_calls;
+    v_cost_usd numeric;
+begin
+    select c.* into v_call from devart.tool_calls c where c.id = p_id;
+    if v_call.untrusted then
+        perform devart_private.mark_external(array[v_call.task_id], null);
+    end if;
+    perform from devart.tasks t where t.id = v_call.task_id for no key update;
+    v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
+    update devart.tool_calls c
+    -- A call that can safely run again needs no user, so its error is replayed like any other.
+    set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
+                       else p_outcome end,
+        result = case when c.arguments is not null then p_result end, error = left(p_error, 10000),
+        abandoned = p_abandoned and p_outcome <> 'unknown', cost_usd = v_cost_usd,
+        finished_at = clock_timestamp()
+    where c.id = p_id and c.outcome in ('running', 'unknown')
+    returning c.* into v_call;
+    if v_call.task_id is not null then
+        perform devart_private.end_tool_step(v_call);
+    end if;
+end
+$$;
+
+-- Records that the calls of these holds, which were just presumed spent, were never finished.
+create or replace function devart_private.lose_tool_calls(p_hold_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    for v_call in
+        update devart.tool_calls c
+        set outcome = 'unknown', cost_usd = h.amount_usd, finished_at = clock_timestamp(),
+            error = 'The gateway stopped before the call finished.'
+        from devart.holds h
+        where h.id = any (p_hold_ids) and h.for_gateway and c.id = h.id and c.outcome = 'running'
+        returning c.*
+    loop
+        perform devart_private.end_tool_step(v_call);
+    end loop;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/458_replay_misses.sql ----
+
+begin;
+-- Why an attempt paid again for model calls that an earlier attempt had made. Computed from the
+-- stored requests when devart.why is called, so it adds nothing to a call.
+
+-- The tool whose result differs between two versions of a message, in the format of any route. Null
+-- if the message has no tool result.
+create or replace function devart_private.changed_tool(p_old jsonb, p_new jsonb, p_messages jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(c ->> 'name', c #>> '{function,name}')
+    from jsonb_path_query(p_messages, 'strict $.** ? (@.id == $id || @.call_id == $id)',
+        jsonb_build_object('id', coalesce(p_new ->> 'tool_call_id', p_new ->> 'call_id', (
+            select b ->> 'tool_use_id' from jsonb_path_query(p_new, '$.content[*]') b
+            where not p_old -> 'content' @> jsonb_build_array(b) limit 1), ''))) c
+    where coalesce(c ->> 'name', c #>> '{function,name}') is not null
+    limit 1
+$$;
+
+-- Where the requests of two calls first differ. Null if the new one continues the conversation.
+create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old jsonb;
+    v_new jsonb;
+    v_list text;
+    v_index int;
+    v_name text;
+begin
+    v_old := (select b.request::jsonb from devart.model_call_bodies(p_old_id) b);
+    v_new := (select b.request::jsonb from devart.model_call_bodies(p_new_id) b);
+    v_list := case when v_new ? 'messages' then 'messages' else 'input' end;
+    if v_old is null or v_new is null then
+        return 'the request changed.';
+    elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
+        select min(m.n) - 1 into v_index
+        from rows from (
+            pg_catalog.jsonb_array_elements(v_old -> v_list),
+            pg_catalog.jsonb_array_elements(v_new -> v_list)
+        ) with ordinality as m (earlier, later, n)
+        where m.earlier is distinct from m.later;
+    end if;
+    if v_index is null then
+        select left(min(k), 100) into v_name from jsonb_object_keys(v_old || v_new) k
+        where v_old -> k is distinct from v_new -> k
+          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key');
+        return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
+    elsif v_old -> v_list -> v_index is null then
+        return null;
+    end if;
+    v_name := devart_private.changed_tool(
+        v_old -> v_list -> v_index, v_new -> v_list -> v_index, v_new -> v_list);
+    if v_name is null then
+        return format(
+            'message %s changed. Compute values that vary, such as the time, in a step.',
+            v_index + 1);
+    end if;
+    return format('the result of %s changed.', left(v_name, 128)) || case when exists (
+        select from devart.model_calls m join devart.tool_calls c on c.task_id = m.task_id
+        where m.id = p_new_id and c.tool = v_name) then '' else ' Wrap it with sdk.tool.' end;
+exception when data_exception or program_limit_exceeded then
+    -- jsonb refuses some JSON that providers accept.
+    return 'the request changed.';
+end
+$$;
+
+-- An array of attempt, call_id and explanation, for the last five attempts that paid again. Null if
+-- there are none.
+create or replace function devart_private.replay_misses(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with answered as (
+        select c.id, c.attempt, c.replayed, c.request_digest,
+            coalesce(c.replay_of, c.id) as paid_id,
+            row_number() over (partition by c.attempt order by c.created_at) as n
+        from devart.model_calls c where c.task_id = p_task_id and c.outcome = 'succeeded'
+    ), misses as (
+        select distinct on (a.attempt) a.attempt, a.id, a.n, a.request_digest, e.paid_id
+        from answered a join answered e on e.n = a.n and e.attempt < a.attempt
+        where not a.replayed and not exists (
+            select from answered r where r.attempt = a.attempt and r.paid_id = e.paid_id)
+        order by a.attempt desc, a.n, e.attempt desc limit 5
+    ), explained as materialized (
+        select m.attempt, m.id, m.n, case
+            when m.request_digest <> o.request_digest
+                then devart_private.first_difference(o.id, m.id)
+            when not exists (select from devart_private.model_bodies b where b.call_id = o.id)
+                then 'the earlier response is not stored.'
+            else 'responses are not replayed after a reported failure or a manual retry.'
+            end as cause
+        from misses m join devart.model_calls o on o.id = m.paid_id
+    )
+    select jsonb_agg(jsonb_build_object('attempt', x.attempt, 'call_id', x.id, 'explanation',
+        format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
+        order by x.attempt)
+    from explained x where x.cause is not null
 $$;
 reset role;
 commit;
@@ -26446,13 +28751,15 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if p_item.name is null
        or p_item.name !~ '^[a-z0-9][a-z0-9-]{0,38}/[a-z0-9][a-z0-9._-]{0,99}$' then
-        perform devart_private.refuse_argument('name',
-            'must be like owner/name: lowercase letters, digits and -, after the slash '
-            'also . and _');
+        perform devart_private.refuse_argument(
+            'name',
+            'must have the form owner/name and contain only lowercase letters, digits and - (also '
+            '. and _ after the slash)');
     end if;
     if devart_private.version_precedence(p_item.version) is null then
-        perform devart_private.refuse_argument('version',
-            'must be a semantic version without build metadata, as 1.2.0 or 2.0.0-beta.1');
+        perform devart_private.refuse_argument(
+            'version',
+            'must be a semantic version without build metadata, such as 1.2.0 or 2.0.0-beta.1');
     end if;
     perform devart_private.check_length('description', p_item.description, 4000);
     if cardinality(p_item.tags) > 20 or exists (
@@ -26465,7 +28772,7 @@ begin
     if p_item.repository_url !~ '^https?://[A-Za-z0-9.-]+(:[0-9]+)?(/[^[:space:]]*)?$'
        or char_length(p_item.repository_url) > 2000 then
         perform devart_private.refuse_argument(
-            'repository_url', 'must be an address that begins with https:// or http://');
+            'repository_url', 'must be a URL that begins with https:// or http://');
     end if;
     if p_item.type is null then
         perform devart_private.refuse_argument('type', 'must be AGENT or WORKFLOW');
@@ -26497,7 +28804,7 @@ begin
     limit 1;
     if found then
         perform devart_private.refuse_argument(
-            'services', format('names no service: %s', left(v_missing, 100)));
+            'services', format('refers to an unknown service: %s', left(v_missing, 100)));
     end if;
 end
 $$;
@@ -26534,7 +28841,7 @@ begin
     where i.name = publish_item.name limit 1;
     if v_type <> publish_item.type then
         perform devart_private.refuse_argument(
-            'type', format('must be %s, as that of the other versions', v_type));
+            'type', format('must be %s to match the other versions', v_type));
     end if;
     insert into devart.marketplace_items as i (
         name, version, type, description, tags, repository_url, manifest, digest, publisher, status)
@@ -26568,9 +28875,10 @@ begin
     select i.* into v_item from devart.marketplace_items i
     where i.name = p_name and i.version = p_version for no key update;
     if not found then
-        perform devart_private.refuse_argument('version', format(
-            'names nothing in the marketplace: %s %s', left(p_name, 200), left(p_version, 100)),
-            'P0002');
+        perform devart_private.refuse_argument(
+            'version',
+            format('The marketplace has no item %s with version %s.',
+                   left(p_name, 200), left(p_version, 100)), 'P0002');
     end if;
     return v_item;
 end
@@ -26596,7 +28904,7 @@ begin
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names a version that has not been approved yet', '55000');
+            'version', 'This version has not been approved yet.', '55000');
     end if;
     update devart.marketplace_items i
     set status = set_item_status.status, status_reason = set_item_status.reason
@@ -26625,13 +28933,14 @@ begin
         p_version, (select m.version from devart.marketplace m where m.name = p_name))
     for share;
     if not found then
-        perform devart_private.refuse_argument('name', format(
-            'names nothing that can be installed: %s',
-            left(concat_ws(' ', p_name, p_version), 200)), 'P0002');
+        perform devart_private.refuse_argument(
+            'name',
+            format('No installable marketplace item matches %s.',
+                   left(concat_ws(' ', p_name, p_version), 200)), 'P0002');
     end if;
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
-            'version', 'names a version that has not been approved yet', '55000');
+            'version', 'This version has not been approved yet.', '55000');
     elsif v_item.status = 'yanked' then
         perform devart_private.refuse_argument(
             'version', concat_ws(': ', 'was yanked', v_item.status_reason), '55000');
@@ -27263,8 +29572,8 @@ begin;
 -- charge.
 
 -- What each attempt of a task cost, how it ended (null: it lasts), and how much of that was for
--- nothing: all that a failed or rescued attempt spent, but for the steps that it saved, from which
--- the next one went on. When the task has failed for good, these too.
+-- nothing: all that a failed or rescued attempt spent, except for its saved steps and the model
+-- calls that a later attempt replayed. If the task failed permanently, these count too.
 create or replace function devart_private.attempt_costs(p_task_id uuid)
 returns table (attempt int, spent_usd numeric, outcome text, wasted_usd numeric)
 language sql stable
@@ -27273,8 +29582,12 @@ set search_path = pg_catalog, pg_temp as $$
         select c.attempt, sum(c.amount_usd) as usd,
             coalesce(sum(c.amount_usd) filter (where exists (
                 select from devart.task_steps s
-                where s.task_id = c.task_id and s.hold_id = c.hold_id and s.status = 'DONE')), 0)
-                as saved_usd
+                where s.task_id = c.task_id and s.hold_id = c.hold_id and s.status = 'DONE'
+            ) or c.hold_id in (
+                select r.replay_of from devart.model_calls r
+                join devart.model_calls o on o.id = r.replay_of
+                where r.task_id = p_task_id and r.attempt > o.attempt
+            )), 0) as saved_usd
         from devart.charges c
         where c.task_id = p_task_id and c.kind in ('settle', 'overage', 'adjustment')
         group by c.attempt
@@ -27523,7 +29836,7 @@ begin
     if not coalesce(usage_by.groups <@ '{day,service,agent,workflow,kind,unit}', false)
        or usage_by.groups = '{}' then
         perform devart_private.refuse_argument(
-            'groups', 'must be some of day, service, agent, workflow, kind and unit');
+            'groups', 'must contain only day, service, agent, workflow, kind or unit');
     end if;
     if not devart_private.sees_all() then
         return;
@@ -28020,11 +30333,10 @@ begin
     select t.* into v_task from devart.tasks t where t.id = unflag_task.task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', unflag_task.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', unflag_task.task_id), 'P0002');
     end if;
     if not v_task.is_flagged then
-        perform devart_private.refuse_argument(
-            'task_id', 'names a task that is not flagged', '55000');
+        perform devart_private.refuse_argument('task_id', 'The task is not flagged.', '55000');
     end if;
     update devart.task_flags f
     set ended_at = now(), ended_by = devart_private.actor(), reason = unflag_task.reason,
@@ -28636,8 +30948,8 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'run_id',
-            'names a run that ended more than retention_days_tasks ago: its results may have gone',
-            '55000');
+            'The run ended more than retention_days_tasks days ago, so its results may have been '
+            'deleted.', '55000');
     end if;
 end
 $$;
@@ -29833,17 +32145,19 @@ begin
         v_event !~ '^[a-z][a-z_]{0,99}([.][a-z][a-z_]{0,99})?$'
         or devart_private.reads_github_event(split_part(v_event, '.', 1))
     ) then
-        perform devart_private.refuse_argument('event',
-            'must be pull_request, or another event that devart does not read itself: '
-            'issues.opened, push');
+        perform devart_private.refuse_argument(
+            'event',
+            'must be pull_request or an event that has no built-in handling, such as '
+            'issues.opened or push');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
-            'workflow', 'or required_capabilities must be given, and only one of them');
+            'workflow', 'Specify exactly one of workflow and required_capabilities.');
     elsif devart_private.newest_workflow(set_github_rule.workflow) is null
           and set_github_rule.workflow is not null then
-        perform devart_private.refuse_argument('workflow', format(
-            'names no workflow that can be started: %s', left(set_github_rule.workflow, 100)),
-            'P0002');
+        perform devart_private.refuse_argument(
+            'workflow',
+            format('No active workflow has the name %s.',
+                   left(set_github_rule.workflow, 100)), 'P0002');
     end if;
     v_capabilities := case when v_capabilities is not null
         then devart_private.canonical_capabilities(v_capabilities) end;
@@ -29873,7 +32187,7 @@ begin
     delete from devart.github_rules r where r.id = delete_github_rule.id;
     if not found then
         perform devart_private.refuse_argument(
-            'id', format('names no rule: %s', delete_github_rule.id), 'P0002');
+            'id', format('No rule has the id %s.', delete_github_rule.id), 'P0002');
     end if;
 end
 $$;
@@ -30627,8 +32941,8 @@ begin
         'delivery_id', v_number)) is null
     then
         perform devart_private.refuse_argument(
-            'delivery_id', 'cannot be redelivered: the GitHub bridge has never been started',
-            '55000');
+            'delivery_id',
+            'Redelivery is unavailable because the GitHub bridge has never been started.', '55000');
     end if;
     insert into devart_private.github_redeliveries as r (guid) values (redeliver_github.delivery_id)
     on conflict (guid) do update set asked_at = excluded.asked_at;
@@ -31028,7 +33342,8 @@ declare
 begin
     if coalesce(v_is_open, false) = (v_conclusion is not null) then
         perform devart_private.refuse_argument(
-            'check.conclusion', 'must be given unless status is in_progress, and only then');
+            'check.conclusion',
+            'must be omitted when status is in_progress, and is required otherwise');
     end if;
     return jsonb_build_object(
         'status', coalesce(p_check ->> 'status', 'completed'), 'conclusion', v_conclusion,
@@ -31103,8 +33418,9 @@ begin
     where l.id = (devart_private.link_of_task(p_task_id)).id
     for no key update;
     if not found then
-        perform devart_private.refuse_argument('task_id', format(
-            'names no task that is about a pull request: %s', p_task_id), 'P0002');
+        perform devart_private.refuse_argument(
+            'task_id',
+            format('Task %s does not exist or has no pull request.', p_task_id), 'P0002');
     end if;
     return v_link;
 end
@@ -31215,9 +33531,10 @@ begin
     if lower(p_repository) not in (
         lower(v_pull_request.name), lower(coalesce(v_pull_request.about ->> 'repository', ''))
     ) or p_pull_number <> v_pull_request.pull_number then
-        perform devart_private.refuse_argument('repository', format(
-            'and pull_number must be what the task is about: %s',
-            devart_private.name_of_pull_request(v_pull_request)), '42501');
+        perform devart_private.refuse_argument(
+            'repository',
+            format('and pull_number must match the pull request of the task: %s',
+                   devart_private.name_of_pull_request(v_pull_request)), '42501');
     end if;
     return v_pull_request;
 end
@@ -31234,7 +33551,7 @@ begin
     if p_link.head_sha <> p_head then
         perform devart_private.refuse_argument(
             p_field || '.head_sha',
-            format('must be what the task is about: %s', left(p_link.head_sha, 100)));
+            format('must match the commit of the task: %s', left(p_link.head_sha, 100)));
     end if;
     return coalesce(p_link.head_sha, p_head, p_to.head_sha);
 end
@@ -31272,7 +33589,7 @@ begin
             'check.status', 'must be completed for a check that has no task');
     elsif v_head is null then
         perform devart_private.refuse_argument(
-            'check.head_sha', 'must be given: devart has not heard of this pull request');
+            'check.head_sha', 'is required because devart has no record of this pull request');
     end if;
     return v_check || jsonb_build_object(
         'kind', devart_private.name_of_feedback(p_link, p_given ->> 'kind'), 'head_sha', v_head,
@@ -31474,8 +33791,7 @@ begin
         if 100 <= (select count(*) from devart_private.github_said s where s.link_id = v_link.id)
         then
             perform devart_private.refuse_argument(
-                'task_id', 'names a task that has reached the limit of 100 posts to GitHub',
-                '55000');
+                'task_id', 'The task has reached the limit of 100 posts to GitHub.', '55000');
         end if;
     elsif github_feedback.approved then
         perform devart_private.refuse_argument(
@@ -31615,7 +33931,7 @@ begin
     end if;
     if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', task_pull_request.task_id), 'P0002');
+            'task_id', format('No task has the id %s.', task_pull_request.task_id), 'P0002');
     end if;
     v_link := devart_private.link_of_task(task_pull_request.task_id);
     return (
@@ -31819,7 +34135,7 @@ begin
     end if;
     if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
         perform devart_private.refuse_argument(
-            'user_id', format('names no user with a role: %s', v_user_id), 'P0002');
+            'user_id', format('User %s does not exist or has no role.', v_user_id), 'P0002');
     end if;
     code := devart_private.new_telegram_code();
     expires_at := now() + interval '10 minutes';
@@ -32252,152 +34568,6 @@ begin;
 -- The bridge takes the words from here when it writes, so that no message is older than its row in
 -- the outbox. Rows about one approval have one key: what changes a message comes after the message.
 
--- Whether a message shows this text as it is: all of it fits (p_most characters, as the bridge cuts
--- it), nothing in it is invisible or turns the direction of reading, and no long blank keeps the
--- rest out of sight. Joiners and variants are fine where scripts and emoji need them. What is
--- invisible is also in services/kit/src/invisible.rs.
-create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
-returns boolean language sql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select case
-        when p_text is null then true
-        when char_length(p_text) > p_most then false
-        else p_text !~ (
-            '[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1160'
-            '\u17B4\u17B5\u180B-\u180F\u200B\u200E\u200F\u2028-\u202E\u2060-\u206F\u2800\u3164'
-            '\uFE00-\uFE0E\uFEFF\uFFA0\uFFF0-\uFFFB\U0001BCA0-\U0001BCA3\U0001D173-\U0001D17A'
-            '\U000E0000-\U000E0FFF]'
-            '|\r(?!\n)'
-            '|(?<![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF\uFE0F])'
-            '[\u200C\u200D]'
-            '|[\u200C\u200D](?![\u0600-\u109F\u1780-\u17FF\u2190-\u3299\U0001F000-\U0001FAFF])'
-            '|(?<![\u00A9\u00AE\u203C-\u3299\U0001F000-\U0001FAFF])\uFE0F(?!\u20E3)'
-            '|[ \t\u00A0\u2000-\u200A\u202F\u205F\u3000]{60}|(\n[ \t\r]*){5}')
-    end
-$$;
-
--- What people are shown of an exact action that they are asked about. is_whole: this is all of it,
--- as it is. Otherwise no button may say yes to it: nor where a blank only looks like a space, or a
--- Cyrillic or Greek letter among Latin ones like one of them.
-create or replace function devart_private.action_in_words(p_approval devart.approvals)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select jsonb_build_object(
-        'summary', p_approval.summary, 'action', left(t.text, 1000),
-        'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
-            and t.text !~ ('[\t\r\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]'
-                '|[A-Za-z][\u0370-\u052F]|[\u0370-\u052F][A-Za-z]'),
-        'usd', p_approval.cost_usd::text)
-    from (
-        select coalesce(
-            devart_private.as_text(p_approval.action), encode(p_approval.action, 'hex'))
-    ) as t (text)
-$$;
-
--- What people are shown of a task that they are asked about: all that they say yes to
--- (devart_private.task_digest), as far as it fits.
-create or replace function devart_private.task_in_words(p_task devart.tasks)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'description', left(p_task.description, 1000), 'payload', left(w.payload, 1000),
-        'usd', p_task.estimated_cost_usd::text, 'service', w.service,
-        'capabilities', left(w.capabilities, 1000),
-        'is_whole', devart_private.is_shown_as_it_is(p_task.title, 200)
-            and devart_private.is_shown_as_it_is(p_task.description, 400)
-            and devart_private.is_shown_as_it_is(w.payload, 400)
-            and devart_private.is_shown_as_it_is(w.service, 200)
-            and devart_private.is_shown_as_it_is(w.capabilities, 200))
-    from (
-        select nullif(devart.readable_json(p_task.payload), '{}')::text as payload,
-            nullif(array_to_string(p_task.required_capabilities, ', '), '') as capabilities,
-            (select s.name from devart.service_registry s
-             where s.id = p_task.service_id) as service
-    ) w
-$$;
-
--- What people are shown of an approval: what exactly is asked, and how it stands. is_open: it still
--- takes votes. is_whole: this is all that is asked, as it is, so that a button may say yes to it.
--- state: changes whenever the message must.
-create or replace function devart_private.approval_in_words(p_approval devart.approvals)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks;
-    v_votes int := (select count(*) from devart_private.votes_for(p_approval.id));
-    v_is_current boolean := false;
-    v_status text := p_approval.status;
-begin
-    select t.* into v_task from devart.tasks t where t.id = p_approval.subject_id;
-    if v_status = 'PENDING' then
-        execute format(
-                'select %s($1)', devart_private.approval_handler('is_current', p_approval.subject))
-            into v_is_current using p_approval;
-        if not v_is_current or p_approval.expires_at <= now() then
-            v_status := 'EXPIRED';
-        end if;
-    end if;
-    return jsonb_build_object(
-        'subject', p_approval.subject, 'subject_id', p_approval.subject_id,
-        'status', v_status, 'is_open', v_status = 'PENDING',
-        'state', format('%s %s', v_status, v_votes),
-        'quorum', p_approval.quorum, 'votes', v_votes,
-        'voters', (
-            select coalesce(jsonb_agg(v.voter order by v.at), '[]') from devart.approval_votes v
-            where v.approval_id = p_approval.id and v.approve = (v_status = 'APPROVED')),
-        'expires_at', p_approval.expires_at,
-        'decision', p_approval.decision, 'note', left(p_approval.note, 500),
-        'is_own_request', p_approval.is_own_request, 'title', v_task.title,
-        'is_from_outside', devart.approval_trust(p_approval) = 'external')
-        || case
-            when p_approval.action is not null then devart_private.action_in_words(p_approval)
-            when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
-            when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
-                || jsonb_build_object('reason', format(
-                    '%s: %s', p_approval.detail ->> 'step', p_approval.detail ->> 'question'))
-                || case when not devart_private.is_shown_as_it_is(
-                        p_approval.detail ->> 'step', 200)
-                    then '{"is_whole": false}' else '{}' end::jsonb
-            when p_approval.subject = 'budget' then (
-                select jsonb_build_object(
-                    'reason', left(p_approval.detail ->> 'reason', 1000),
-                    'usd', p_approval.detail ->> 'needed_usd', 'service', s.name,
-                    'is_whole', devart_private.is_shown_as_it_is(v_task.title, 200)
-                        and devart_private.is_shown_as_it_is(s.name, 200))
-                from (select (p_approval.detail ->> 'service_id')::uuid) d (service_id)
-                left join devart.service_registry s on s.id = d.service_id)
-            else (
-                select jsonb_build_object(
-                    'payload', left(d.text, 1000),
-                    'is_whole', devart_private.is_shown_as_it_is(d.text, 400))
-                from (select devart.readable_json(p_approval.detail)::text) d (text))
-        end;
-end
-$$;
-
--- Tells people that they are asked, over each topic that takes alerts.
-create or replace function devart_private.tell_of_question(p_approval devart.approvals)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
-        'approval_id', p_approval.id, 'subject', p_approval.subject,
-        'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
-        'expires_at', p_approval.expires_at))
-$$;
-
-create or replace function devart_private.approvals_after_insert()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.tell_of_question(new);
-    return null;
-end
-$$;
-
-create or replace trigger approvals_after_insert after insert on devart.approvals
-    for each row when (new.status = 'PENDING')
-    execute function devart_private.approvals_after_insert();
-
 -- Asks one person, to whom somebody gave their vote, in their private chat: its number is theirs.
 -- Nobody who is not linked, and nobody while no bridge delivers alerts.
 create or replace function devart_private.ask_in_telegram(p_approval_id uuid, p_person uuid)
@@ -32525,76 +34695,6 @@ begin
         delete from devart_private.telegram_questions q
         where q.id = (p_words ->> 'question_id')::uuid;
     end if;
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/726_approval_reminders.sql ----
-
-begin;
--- Reminders of approvals that nobody decides.
-
--- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
--- many times.
-create or replace function devart_private.remind_before_expiry()
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_approval devart.approvals;
-    v_count int := 0;
-begin
-    for v_approval in
-        select a.* from devart.approvals a
-        where a.status = 'PENDING' and a.remind_at <= now()
-        order by a.remind_at limit 1000 for update skip locked
-    loop
-        update devart.approvals a
-        set remind_at = (
-            select r.at from (
-                select a.created_at + (a.expires_at - a.created_at) * 0.9 as at) r
-            where r.at > now())
-        where a.id = v_approval.id;
-        if v_approval.expires_at > now() then
-            perform devart_private.tell_of_question(v_approval);
-            v_count := v_count + 1;
-        end if;
-    end loop;
-    return v_count;
-end
-$$;
-
--- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
--- time, of all of them in one alert. Returns whether they are now.
-create or replace function devart_private.remind_of_approvals()
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_pause interval;
-    v_oldest devart.approvals;
-begin
-    -- By its id, which is as old as the row: there is an index.
-    select a.* into v_oldest from devart.approvals a
-    where a.status = 'PENDING' order by uuid_send(a.id) limit 1;
-    if not found then
-        return 0;
-    end if;
-    v_pause := make_interval(
-        secs => devart_private.setting_number('approval_reminder_seconds')::float8);
-    if v_oldest.created_at > now() - v_pause or exists (
-        select from devart_private.maintenance m where m.approvals_reminded_at > now() - v_pause
-    ) then
-        return 0;
-    end if;
-    perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
-        'waiting', (select count(*) from (
-            select from devart.approvals a where a.status = 'PENDING' limit 1000) w),
-        'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
-        'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
-        'is_from_outside', devart.approval_trust(v_oldest) = 'external'));
-    update devart_private.maintenance m set approvals_reminded_at = now() where m.only_row;
-    return 1;
 end
 $$;
 reset role;
@@ -32813,7 +34913,7 @@ declare
 begin
     if p_image is null then
         perform devart_private.refuse_argument(
-            'image', 'must be given, as the setting sandbox_image names none');
+            'image', 'is required because the setting sandbox_image is empty');
     elsif p_image !~ '^[A-Za-z0-9][A-Za-z0-9._/:@+-]*$' or char_length(p_image) > 500 then
         perform devart_private.refuse_argument(
             'image', 'must be the name of an image, of at most 500 characters');
@@ -32848,7 +34948,7 @@ begin
        or (v_asked #>> '{}')::numeric not between p_least and v_most then
         perform devart_private.refuse_argument(
             'resources.' || p_name,
-            format('must be a number from %s to %s, the setting sandbox_max_%s',
+            format('must be a number from %s to %s (the setting sandbox_max_%s)',
                    p_least, v_most, p_name));
     end if;
     return round((v_asked #>> '{}')::numeric, p_decimals);
@@ -32870,7 +34970,7 @@ begin
         where k not in ('cpu', 'memory_mib', 'disk_mib') limit 1;
         if found then
             perform devart_private.refuse_argument(
-                'resources', 'must have no other members than cpu, memory_mib and disk_mib');
+                'resources', 'must contain only cpu, memory_mib and disk_mib');
         end if;
     end if;
     return jsonb_build_object(
@@ -32964,7 +35064,8 @@ declare
     v_wrong text;
 begin
     if array_ndims(p_egress) > 1 or cardinality(p_egress) > 100 then
-        perform devart_private.refuse_argument('egress', 'must be a list of at most 100');
+        perform devart_private.refuse_argument(
+            'egress', 'must be a list of at most 100 destinations');
     end if;
     v_egress := array(
         select distinct devart_private.canonical_target(e) collate "C"
@@ -32972,9 +35073,10 @@ begin
     select coalesce(e, 'null') into v_wrong from unnest(v_egress) e
     where not coalesce(devart_private.is_egress(e), false) limit 1;
     if found then
-        perform devart_private.refuse_argument('egress', format(
-            'must be names with a port (host:443) or networks (10.1.0.0/16), and not of the '
-            'machine itself: %s', left(v_wrong, 100)));
+        perform devart_private.refuse_argument(
+            'egress',
+            format('must contain only hosts with a port (host:443) or networks (10.1.0.0/16), and '
+                   'no local addresses: %s', left(v_wrong, 100)));
     end if;
     return v_egress;
 end
@@ -33098,14 +35200,16 @@ begin
     if v_most_of_agent <= (
         select count(*) from devart.agent_sandboxes s
         where s.agent_id = p_agent_id and s.ended_at is null) then
-        perform devart_private.refuse_argument('agent_id', format(
-            'names an agent that has %s sandboxes, which is the limit (the setting '
-            'max_sandboxes_per_agent)', v_most_of_agent), '53400');
+        perform devart_private.refuse_argument(
+            'agent_id',
+            format('The agent has reached its limit of %s sandboxes (the setting '
+                   'max_sandboxes_per_agent).', v_most_of_agent), '53400');
     elsif v_most <= (
         select count(*) from devart.agent_sandboxes s where s.ended_at is null) then
-        perform devart_private.refuse_argument('agent_id', format(
-            'cannot have a sandbox: there are %s already (the setting max_sandboxes)', v_most),
-            '53400');
+        perform devart_private.refuse_argument(
+            'agent_id',
+            format('The limit of %s sandboxes has been reached (the setting max_sandboxes).',
+                   v_most), '53400');
     end if;
 end
 $$;
@@ -33133,8 +35237,7 @@ begin
     perform devart_private.require_agent(p_agent_id);
     if exists (
         select from devart.agents a where a.id = p_agent_id and a.status = 'DEACTIVATED') then
-        perform devart_private.refuse_argument(
-            'agent_id', 'names an agent that is deactivated', '55000');
+        perform devart_private.refuse_argument('agent_id', 'The agent is deactivated.', '55000');
     end if;
     return p_agent_id;
 end
@@ -33159,7 +35262,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'task_id', format('names no task: %s', p_task_id), 'P0002');
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
     elsif not coalesce(
         v_task.status = 'IN_PROGRESS' and v_task.agent_id = p_agent_id
         and v_task.lease_expires_at > clock_timestamp()
@@ -33219,8 +35322,9 @@ begin
     perform devart_private.check_sandbox_image(v_sandbox.image);
     if request_sandbox.ttl_seconds is null
        or request_sandbox.ttl_seconds not between 1 and v_most_seconds then
-        perform devart_private.refuse_argument('ttl_seconds', format(
-            'must be from 1 to %s, the setting sandbox_max_seconds', v_most_seconds));
+        perform devart_private.refuse_argument(
+            'ttl_seconds',
+            format('must be from 1 to %s (the setting sandbox_max_seconds)', v_most_seconds));
     end if;
     if request_sandbox.runtime_class !~ '^[a-z0-9]([a-z0-9.-]{0,98}[a-z0-9])?$' then
         perform devart_private.refuse_argument(
@@ -33336,7 +35440,9 @@ begin
     select s.id into v_id from devart.service_registry s where s.name = v_name;
     if not found then
         perform devart_private.refuse_argument(
-            'sandbox_service', format('names no service: %s', left(v_name, 200)), '55000');
+            'sandbox_service',
+            format('The setting sandbox_service refers to an unknown service: %s',
+                   left(v_name, 200)), '55000');
     end if;
     -- With a price for one unit only, the other is refused.
     if devart_private.has_prices(v_id, '{"cpu_second": 1}')
@@ -33604,7 +35710,8 @@ begin
     for share;
     if not found then
         perform devart_private.refuse_argument(
-            'lease_token', 'has ended: another process now runs these sandboxes', '55P03');
+            'lease_token',
+            'The lease has ended. Another process now runs these sandboxes.', '55P03');
     end if;
 end
 $$;
@@ -33876,7 +35983,7 @@ begin
     select s.* into v_sandbox from devart.agent_sandboxes s where s.id = p_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
-            'sandbox_id', format('names no sandbox: %s', p_id), 'P0002');
+            'sandbox_id', format('No sandbox has the id %s.', p_id), 'P0002');
     elsif v_sandbox.agent_id <> v_me then
         raise exception 'the sandbox is another agent''s' using errcode = '42501';
     end if;
@@ -33891,9 +35998,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if p_sandbox.ended_at is not null or p_sandbox.status = 'TERMINATING' then
         perform devart_private.refuse_argument(
-            'sandbox_id', concat_ws(
-                ': ', format('names a sandbox that is %s', p_sandbox.status), p_sandbox.reason),
-            '55000');
+            'sandbox_id',
+            concat_ws(': ', format('The sandbox is %s', p_sandbox.status), p_sandbox.reason),
+                      '55000');
     end if;
 end
 $$;
@@ -33921,9 +36028,10 @@ begin
     perform devart_private.require_right_to_token(v_sandbox.task_id);
     perform devart_private.check_json(v_detail, 'detail', 2097152);
     if v_sandbox.status <> 'RUNNING' then
-        perform devart_private.refuse_argument('sandbox_id', concat_ws(
-            ': ', format('names a sandbox that is %s', v_sandbox.status), v_sandbox.reason,
-            v_sandbox.phase_reason), '55000');
+        perform devart_private.refuse_argument(
+            'sandbox_id',
+            concat_ws(': ', format('The sandbox is %s', v_sandbox.status), v_sandbox.reason,
+                      v_sandbox.phase_reason), '55000');
     end if;
     perform devart_private.require_sandbox_lease(v_sandbox);
     if use_sandbox.action in ('exec', 'write') then
@@ -33954,8 +36062,9 @@ begin
        and not p_sandbox.is_opened_by_people and not devart_private.may_open_network()
        and 'egress' = any (devart.acts_to_approve(p_sandbox.task_id)) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox that reaches the network without approval, and its '
-            'agent now has untrusted input: request a new sandbox', '55000');
+            'sandbox_id',
+            'The sandbox has network access without approval, and its agent now has untrusted '
+            'input. Request a new sandbox.', '55000');
     end if;
 end
 $$;
@@ -33972,7 +36081,7 @@ begin
         where i.sandbox_id = p_sandbox.id and t.status = 'IN_PROGRESS'
           and t.lease_expires_at > clock_timestamp()) then
         perform devart_private.refuse_argument(
-            'sandbox_id', 'names a sandbox whose lease has ended', '55P03');
+            'sandbox_id', 'The lease of the sandbox has ended.', '55P03');
     end if;
 end
 $$;
@@ -33991,9 +36100,10 @@ begin
     if extend_sandbox.seconds is null or extend_sandbox.seconds < 1
        or v_sandbox.expires_at + make_interval(secs => extend_sandbox.seconds)
            > clock_timestamp() + make_interval(secs => v_most_seconds) then
-        perform devart_private.refuse_argument('seconds', format(
-            'must be 1 or more, and the sandbox end in at most %s seconds, the setting '
-            'sandbox_max_seconds', v_most_seconds));
+        perform devart_private.refuse_argument(
+            'seconds',
+            format('must be at least 1, and the sandbox must expire within %s seconds (the '
+                   'setting sandbox_max_seconds)', v_most_seconds));
     end if;
     update devart.agent_sandboxes s
     set expires_at = s.expires_at + make_interval(secs => extend_sandbox.seconds),
@@ -34968,7 +37078,9 @@ begin
     when 'tasks_forgotten' then return devart_private.forget_old_tasks(500);
     when 'runs_forgotten' then return devart_private.forget_old_runs(100);
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
-    when 'model_calls_forgotten' then return devart_private.forget_old_model_calls(1000);
+    when 'model_calls_forgotten' then
+        return devart_private.forget_old_model_calls(1000)
+            + devart_private.forget_old_tool_calls(1000);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
     when 'embedder_recalled' then return devart_private.recall_embedder();
     when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);
@@ -35205,7 +37317,9 @@ group by a.status;
 create or replace view devart.service_status with (security_invoker = true) as
 select
     s.id, s.name, s.description, s.status, s.budget_usd, s.period, s.time_zone, s.spent_usd,
-    s.held_usd, greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) as remaining_usd,
+    s.held_usd,
+    case when s.budget_usd is not null
+        then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end as remaining_usd,
     round(100 * s.spent_usd / nullif(s.budget_usd, 0), 1) as used_percent,
     s.substitute_service_id, u.name as substitute_name, s.alert_thresholds, s.hard_limit,
     s.created_at, s.window_start, nullif(s.window_end, 'infinity') as window_end,
@@ -35587,7 +37701,7 @@ commit;
 
 begin;
 -- Operators may write most tables past devart's functions. Each column of times or of JSON there
--- that has no domain is looked at by pg_devart/src/by_hand.rs, which the triggers of tasks call by
+-- that has no domain is checked by pg_devart/src/direct_writes.rs, which task triggers call by
 -- themselves.
 
 do $$
@@ -35752,6 +37866,19 @@ create policy task_logs_read on devart.task_logs for select to authenticated
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
+-- tools and their calls: changed by functions only
+create policy tool_servers_read on devart.tool_servers for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy server_tools_read on devart.server_tools for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_rules_read on devart.tool_rules for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_calls_read on devart.tool_calls for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy tool_calls_read_own on devart.tool_calls for select to devart_agent
+    using (task_id is null and agent_id = (select devart.my_agent_id())
+           or devart.is_my_task(task_id));
+
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated
     using ((select devart.get_my_role()) is not null);
@@ -35787,6 +37914,12 @@ create policy models_read on devart.models for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_catalog_read on devart.model_catalog for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy model_health_read on devart.model_health for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy gateways_read on devart.gateways for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy gateways_read_by_agents on devart.gateways for select to devart_agent
+    using ((select devart.my_agent_id()) is not null);
 create policy model_calls_read on devart.model_calls for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_calls_read_own on devart.model_calls for select to devart_agent
@@ -36162,6 +38295,12 @@ comment on function devart.add_model is
     'Adds a model to the gateway, or updates the one with this name. Prices are US dollars per '
     'million tokens. The provider, prices and output limit default to devart.model_catalog. For '
     'admins.';
+comment on function devart.test_model is
+    'Asks a gateway to make one small call to a model. The result appears in '
+    'devart.model_health.test_result. For admins.';
+comment on function devart.update_model_prices is
+    'Copies the catalog''s prices to all models, keeps overrides, and returns the differences. '
+    'catalog has newer entries to load first. For admins.';
 comment on function devart.remove_model is
     'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
 comment on function devart.gateway_token is
@@ -36219,6 +38358,9 @@ comment on function devart.request_grant is
     'anything. It applies once it is approved.';
 comment on function devart.end_grant is
     'Revokes a standing grant, or withdraws the request for it.';
+comment on function devart.approve_budget is
+    'Approves a budget request with another amount. After the first vote, the amount can only be '
+    'lowered.';
 reset role;
 commit;
 
@@ -36489,6 +38631,39 @@ comment on function devart.tasks(devart.workflow_runs) is
 reset role;
 commit;
 
+-- ---- sql/idempotent/932_comments_tools.sql ----
+
+begin;
+-- Descriptions: Tools.
+
+comment on function devart.begin_tool_call is
+    'Starts a call of a function tool. The verdict is run, replay (with the saved result or '
+    'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
+    'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
+    'calls within the attempt.';
+comment on function devart.finish_tool_call is
+    'Saves the result (JSON text, up to 1 MiB) or the error of a call of a function tool.';
+comment on function devart.set_tool_rule is
+    'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
+    'github/create_*. For admins.';
+comment on function devart.delete_tool_rule is 'Deletes a tool rule. For admins.';
+
+comment on table devart.tool_servers is
+    'The MCP servers that gateways have reported. Each is also a service, with the same id.';
+comment on table devart.server_tools is 'The tools that each tool server last listed.';
+comment on table devart.tool_rules is 'Rules that allow tools, deny them or require approval.';
+comment on view devart.tools is 'The tools of all tool servers, with the action that applies.';
+comment on table devart.tool_calls is 'One row for each call of a function tool or a tool server.';
+comment on column devart.tool_calls.server is 'Null for a function tool.';
+comment on column devart.tool_calls.outcome is
+    'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
+    'rejected (by an approver) or refused (by devart).';
+comment on column devart.tool_calls.replay_of is
+    'The call whose outcome was returned. That row has the arguments and the result.';
+comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/935_comments_tables.sql ----
 
 begin;
@@ -36535,7 +38710,7 @@ comment on view devart.marketplace is
 comment on table devart.marketplace_items is
     'Published versions of workflows and agents.';
 comment on view devart.model_status is
-    'Each model with its provider, budget and prices per million tokens.';
+    'Each model with its provider, health, budget and prices per million tokens.';
 comment on view devart.queue_depth is
     'Open tasks counted by status and priority.';
 comment on table devart.run_nodes is
@@ -36893,7 +39068,7 @@ grant execute on function
     devart.create_service_account(text, devart.app_role, devart.area[], timestamptz),
     devart.rotate_service_key(uuid, timestamptz), devart.revoke_service_key(uuid, text),
     devart.delete_service_account(uuid),
-    devart.decide_approval(uuid, text, text, uuid, uuid),
+    devart.decide_approval(uuid, text, text, uuid, uuid), devart.approve_budget,
     devart.request_grant(
         devart.approval_subject, text, int, timestamptz, numeric, uuid, text),
     devart.end_grant(uuid), devart.register_agent(text, text[], text),
@@ -37114,7 +39289,9 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
-grant select on devart.model_calls to authenticated, devart_agent;
+grant select on devart.model_health to authenticated;
+grant execute on function devart.test_model, devart.update_model_prices to authenticated;
+grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
@@ -37126,9 +39303,22 @@ revoke all on all functions in schema devart, devart_private from devart_gateway
 revoke all on schema devart, devart_private from devart_gateway;
 grant usage on schema devart_private to devart_gateway;
 grant execute on function
+    devart_private.report_gateway, devart_private.finish_model_test,
+    devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
+    to devart_gateway;
+
+-- Tools and their calls
+grant select on devart.tool_servers, devart.server_tools, devart.tool_rules, devart.tools
+    to authenticated;
+grant select on devart.tool_calls to authenticated, devart_agent;
+grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
+grant execute on function devart.begin_tool_call, devart.finish_tool_call to devart_agent;
+grant execute on function
+    devart_private.report_tool_server, devart_private.gateway_tools,
+    devart_private.begin_server_call, devart_private.finish_server_call
     to devart_gateway;
 
 -- Relationships that PostgREST embeds by

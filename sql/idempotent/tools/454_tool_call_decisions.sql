@@ -27,6 +27,19 @@ set search_path = pg_catalog, pg_temp as $$
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
 $$;
 
+-- The result that a user gave to confirm_step, in MCP's format for a tool server.
+create or replace function devart_private.confirmed_result(p_server text, p_result jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_server is null then coalesce(p_result, 'null')
+        else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
+                'type', 'text',
+                'text', coalesce(p_result #>> '{}', 'A user confirmed that this call succeeded.'))))
+            || case when jsonb_typeof(p_result) = 'object'
+                then jsonb_build_object('structuredContent', p_result) else '{}' end
+        end::text
+$$;
+
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
@@ -63,13 +76,8 @@ begin
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
         -- A user confirmed that it happened.
         update devart.tool_calls c
-        set outcome = 'succeeded', error = null, result = case
-            when c.server is null then coalesce(v_step.result::text, 'null')
-            else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
-                'type', 'text', 'text', coalesce(
-                    v_step.result #>> '{}', 'A user confirmed that this call succeeded.'))),
-                'structuredContent',
-                case jsonb_typeof(v_step.result) when 'object' then v_step.result end)::text end
+        set outcome = 'succeeded', error = null,
+            result = devart_private.confirmed_result(c.server, v_step.result)
         where c.id = v_run.id returning c.* into v_run;
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
