@@ -125,7 +125,8 @@ impl Preset {
 }
 
 fn for_server(text: &str, name: &str, url: &str) -> String {
-    text.replace("${TOOL_SERVER}", name)
+    // Coding agents make the name a part of tool names, where providers allow no dot.
+    text.replace("${TOOL_SERVER}", &name.replace('.', "_"))
         .replace("${TOOL_URL}", url)
 }
 

@@ -107,10 +107,10 @@ impl Program {
     pub async fn check_tools(&self, api: &Api) -> Result<()> {
         let ping = json!({"jsonrpc": "2.0", "id": 1, "method": "ping"});
         for name in &self.tools {
-            let is_allowed = |it: char| it.is_ascii_alphanumeric() || it == '-' || it == '_';
+            let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_.-".contains(it);
             ensure!(
                 !name.is_empty() && name.chars().all(is_allowed),
-                "--tools: {name:?} is not a server name; use letters, digits, - and _"
+                "--tools: {name:?} is not a server name; use letters, digits and _.-"
             );
             ensure!(
                 name != "devart",
