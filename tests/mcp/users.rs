@@ -48,7 +48,7 @@ async fn a_user_creates_and_inspects_a_task_and_runs_a_workflow() -> Result<()> 
         (
             "get_task",
             json!({"id": id}),
-            "Its arguments are [\"task_id\"]",
+            "Its arguments are [\"field\", \"offset\", \"task_id\"]",
         ),
         (
             "cancel_task",
