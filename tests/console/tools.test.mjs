@@ -12,9 +12,9 @@ sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 
 const page = await signedIn("admin", "/tools");
 const timeline = page.getByRole("list", { name: "Task timeline" });
 
-async function post(url, key, body) {
+async function post(url, credential, body) {
   const headers = {
-    authorization: `Bearer ${key}`,
+    ...credential,
     "content-type": "application/json",
     accept: "application/json, text/event-stream",
   };
@@ -28,11 +28,14 @@ async function post(url, key, body) {
 function claim() {
   const [id, lease_token, key] = sql(`select task_id, lease_token, devart.gateway_token(task_id, lease_token)
     from devart.claim_next_task('${agent.id}')`).split("|");
-  const send = (path, body) => post(`${API_URL}/api/tasks/${id}/${path}`, agent.api_key, { lease_token, ...body });
+  sql(`select devart.extend_lease('${id}', '${lease_token}', 600)`);
+  const bearer = { authorization: `Bearer ${key}` };
+  const send = (path, body) =>
+    post(`${API_URL}/api/tasks/${id}/${path}`, { "x-agent-key": agent.api_key }, { lease_token, ...body });
   return {
     model: (content, model = "smart") =>
-      post(`${GATEWAY_URL}/v1/chat/completions`, key, { model, messages: [{ role: "user", content }] }),
-    server: (params) => post(`${GATEWAY_URL}/mcp/clock`, key, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
+      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [{ role: "user", content }] }),
+    server: (params) => post(`${GATEWAY_URL}/mcp/clock`, bearer, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
     /** Without a result, the call stays unfinished. Returns the verdict. */
     async tool(call, result) {
       const { verdict, call_id } = JSON.parse(await send("tool-calls", { occurrence: 1, ...call }));
@@ -56,6 +59,8 @@ test("servers and their tools are listed, and an admin sets and deletes a rule",
   const servers = page.getByRole("table", { name: "Tool servers" });
   await servers.getByRole("row", { name: "broken" }).getByText("Failing").waitFor();
   await servers.getByText(sql("select last_error from devart.tool_servers where name = 'broken'")).waitFor();
+  await servers.getByRole("row", { name: "clock" }).waitFor();
+  assert.equal(sql("select last_error from devart.tool_servers where name = 'clock'"), "");
   const tool = page.getByRole("row", { name: "clock/convert_time" });
   await tool.getByText("Allow", { exact: true }).waitFor();
 
@@ -194,10 +199,10 @@ test("an approver changes the amount of a budget request", async () => {
   assert.equal(Number(await amount.inputValue()), Number(requested));
   await inspect(page, "inbox-budget-amount");
   await amount.fill("0.000001");
-  await decide("Raise budget");
+  await decide("Approve $0.000001");
   await page.getByText("must be at least").first().waitFor();
   await amount.fill("50");
-  await decide("Raise budget");
+  await decide("Approve $50.00");
   await isQueued(task);
   assert.equal(Number(sql("select budget_usd from devart.service_registry where name = 'dear'")), 50);
 });

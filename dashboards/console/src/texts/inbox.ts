@@ -56,6 +56,7 @@ export const texts = {
   callAgain: "Run tool again",
   callHappened: "Mark call as done",
   changeAmount: "Change amount",
+  approveAmount: (usd: number) => `Approve ${formatMoney(usd)}`,
   grant: "Request a standing approval",
   substitute: "Use another service",
   reject: "Reject",

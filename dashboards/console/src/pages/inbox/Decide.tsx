@@ -155,7 +155,7 @@ function Amount(props: DecideProps & { choice: Choice }) {
   return (
     <Frame
       props={props}
-      action={texts.approve.budget}
+      action={texts.approveAmount(usd ?? 0)}
       missing={(usd === null || usd <= 0) && texts.amountMissing}
       send={() => usd !== null && answer({ item, wish: choice.wish, usd })}
     >

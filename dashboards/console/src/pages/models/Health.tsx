@@ -20,7 +20,7 @@ export function Health({ model: { health, last_error, last_error_at } }: { model
     <div className="flex max-w-80 flex-col gap-1 py-2">
       <Mark state={marks[health]} label={texts.healths[health]} />
       {last_error && (
-        <p className="line-clamp-3 text-xs wrap-anywhere text-muted" title={last_error}>
+        <p className="line-clamp-4 text-xs wrap-anywhere text-muted" title={last_error}>
           {last_error_at && (
             <>
               {texts.lastError} <Time at={last_error_at} />:{" "}

@@ -13,20 +13,29 @@ type Model = Schemas["Model"];
 export function ModelTable({ models }: { models: readonly Model[] }) {
   const [edited, setEdited] = useState<Model | null>(null);
   const [test, setTest] = useState<Test | null>(null);
+  const edit = (model: Model) => {
+    setTest(null);
+    setEdited(model);
+  };
   const actions: Column<Model> = {
     id: "actions",
     header: "",
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: (model) => <Actions model={model} onEdit={() => setEdited(model)} onTested={setTest} />,
+    cell: (model) => <Actions model={model} onEdit={() => edit(model)} onTested={setTest} />,
   };
   return (
     <>
       <Card flush>
         <Table caption={texts.title} columns={[...columns, actions]} rows={models} rowKey={(model) => model.id} />
       </Card>
-      {test && <TestResult test={test} onClose={() => setTest(null)} />}
+      {test && (
+        // It stays in view below a long table.
+        <div className="sticky bottom-0">
+          <TestResult test={test} onClose={() => setTest(null)} />
+        </div>
+      )}
       {edited && <EditModelForm model={edited} names={models.map(({ name }) => name)} onClose={() => setEdited(null)} />}
     </>
   );
