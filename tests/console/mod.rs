@@ -90,6 +90,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
             let servers = format!("{folder}/tool_servers.json");
             let variables = [
                 ("GATEWAY_MCP_CONFIG", servers.as_str()),
+                ("GATEWAY_MCP_TIMEOUT_SECONDS", "300"),
                 ("FOLDER", folder.as_str()),
             ];
             Some(Gateway::start_with(&db, &provider.url, &variables).await?)
