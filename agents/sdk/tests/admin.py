@@ -132,8 +132,7 @@ class Admin:
         )
 
     def money(self, service_id: str) -> Money:
-        items = self._send("GET", "/api/services/status?limit=200")["items"]
-        item = next(item for item in items if item["id"] == service_id)
+        item = self._send("GET", f"/api/services/{service_id}")
         return Money(Decimal(item["spent_usd"]), Decimal(item["held_usd"]))
 
     def spent_usd(self, service_id: str) -> Decimal:

@@ -43,6 +43,7 @@ class StandIn:
         self.hold_claims.set()
         self._offered: list[bytes] = []
         self._scripted: dict[str, list[Answer]] = {}
+        self._delays: dict[str, threading.Event] = {}
         self._lock = threading.Lock()
 
     def offer(self, **fields: Any) -> str:
@@ -60,6 +61,11 @@ class StandIn:
         with self._lock:
             self._scripted.setdefault(action, []).extend(answers)
 
+    def delay(self, action: str) -> threading.Event:
+        """Withhold the responses to an action until the returned event is set."""
+        self._delays[action] = threading.Event()
+        return self._delays[action]
+
     def unscript(self, action: str) -> None:
         """Forget the answers that were put before."""
         with self._lock:
@@ -73,9 +79,10 @@ class StandIn:
         with self._lock:
             self.requests.append(request)
             scripted = self._scripted.get(request.action)
-            if scripted:
-                return scripted.pop(0)
-        return self._well(request)
+            answer = scripted.pop(0) if scripted else None
+        if delay := self._delays.get(request.action):
+            delay.wait(60)
+        return self._well(request) if answer is None else answer
 
     def _well(self, request: Request) -> Answer:
         if request.action == "claim":

@@ -206,6 +206,7 @@ def test_a_settlement_that_is_cancelled_books_what_it_told(
 ) -> None:
     """It is to be tried again when the end of the block comes."""
     ledger.script("settle", problem(503, **{"Retry-After": "1"}))
+    cancelled = ledger.delay("settle")
 
     async def cancel() -> None:
         sdk = kind(ledger.url, "dva_key")
@@ -217,6 +218,7 @@ def test_a_settlement_that_is_cancelled_books_what_it_told(
         spending = asyncio.create_task(spend_some())
         await asyncio.to_thread(eventually, lambda: bool(ledger.asked("settle")))
         spending.cancel()
+        cancelled.set()
         with pytest.raises(asyncio.CancelledError):
             await spending
         closing = sdk.close()

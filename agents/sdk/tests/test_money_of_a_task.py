@@ -182,6 +182,7 @@ def test_a_block_that_is_cancelled_before_it_begins_leaves_it_to_the_next(
     # What is done with the money that came with the task: used, or given back.
     last_request = "dispatched" if estimate is None else "release"
     ledger.script(last_request, problem(503, **{"Retry-After": "1"}))
+    cancelled = ledger.delay(last_request)
 
     async def work() -> None:
         async with AsyncAgentSDK(ledger.url, "dva_key") as sdk:
@@ -192,6 +193,7 @@ def test_a_block_that_is_cancelled_before_it_begins_leaves_it_to_the_next(
             while is_under_way and not ledger.asked(last_request):
                 await asyncio.sleep(0.01)
             entering.cancel()
+            cancelled.set()
             with pytest.raises(asyncio.CancelledError):
                 await entering
             async with sdk.spend(task=task) as spend:
@@ -205,6 +207,7 @@ def test_a_block_that_is_cancelled_before_it_begins_leaves_it_to_the_next(
 def test_a_block_that_is_cancelled_before_it_begins_costs_nothing(ledger: Ledger) -> None:
     ledger.offer_with_money("0.6")
     ledger.script("dispatched", problem(503, **{"Retry-After": "1"}))
+    cancelled = ledger.delay("dispatched")
 
     async def work() -> None:
         async with AsyncAgentSDK(ledger.url, "dva_key") as sdk:
@@ -213,6 +216,7 @@ def test_a_block_that_is_cancelled_before_it_begins_costs_nothing(ledger: Ledger
             while not ledger.asked("dispatched"):
                 await asyncio.sleep(0.01)
             entering.cancel()
+            cancelled.set()
             with pytest.raises(asyncio.CancelledError):
                 await entering
             while task.hold_id is None:
