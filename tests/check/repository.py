@@ -60,3 +60,7 @@ def report(check: Callable[[], Iterable[Finding]]) -> None:
     for finding in found:
         print(finding)
     sys.exit(1 if found else 0)
+
+
+if __name__ == "__main__":
+    print(*files(*sys.argv[1:]), sep="\n")
