@@ -16,7 +16,7 @@ defaults:
 jobs:
   packages:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
       - name: The tag matches the version
@@ -35,7 +35,7 @@ jobs:
   # From the sources, as a user runs it.
   compose:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     defaults:
       run:
         working-directory: services/deploy/compose
@@ -45,6 +45,13 @@ jobs:
       - run: docker compose up --build --wait
       - name: Complete a task, and read it through PostgREST
         run: |
+          ADMIN_PASSWORD=$(sed -n 's/^ADMIN_PASSWORD=//p' .env) \
+            python3 "$GITHUB_WORKSPACE/tests/real/deploy/complete_task.py" http://127.0.0.1:8080 --rest
+      - name: The same after a change to ES256
+        run: |
+          key=$(openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | grep -v -- - | tr -d '\n')
+          printf '%s\n' API_JWT_ALGORITHM=ES256 "API_JWT_SIGNING_KEY=$key" >> api.env
+          docker compose up --wait
           ADMIN_PASSWORD=$(sed -n 's/^ADMIN_PASSWORD=//p' .env) \
             python3 "$GITHUB_WORKSPACE/tests/real/deploy/complete_task.py" http://127.0.0.1:8080 --rest
       - name: Grafana has its dashboards and reaches both data sources

@@ -127,6 +127,8 @@ services:
     env_file: [{path: gateway.env, required: false}]
     environment:
       GATEWAY_DATABASE_URL: postgresql://devart_gateway:${DEVART_PASSWORD_GATEWAY}@postgres:5432/devart
+      GATEWAY_MCP_CONFIG: /run/secrets/tool-servers
+    secrets: [tool-servers]
     healthcheck:
       <<: *health
       test: [CMD, curl, -fsS, "http://127.0.0.1:8100/readyz"]
@@ -134,7 +136,7 @@ services:
   realtime:
     <<: *service
     command: [devart-realtime]
-    env_file: [{path: realtime.env, required: false}]
+    env_file: [realtime.defaults, {path: realtime.env, required: false}]
     environment:
       REALTIME_DATABASE_URL: postgresql://devart_realtime:${DEVART_PASSWORD_REALTIME}@postgres:5432/devart
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
@@ -206,17 +208,34 @@ services:
       <<: *health
       test: [CMD, bash, -c, "</dev/tcp/127.0.0.1/5672"]
 
+  postgrest-keys:
+    image: localhost/devart-services
+    pull_policy: never
+    # A new volume belongs to root.
+    user: "0"
+    read_only: true
+    command: [sh, /postgrest-keys, /keys/jwt]
+    depends_on:
+      api: {condition: service_healthy}
+    environment:
+      API_URL: http://api:8080
+      SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+    volumes: ["./postgrest-keys:/postgrest-keys:ro", "postgrest-keys:/keys"]
+
   postgrest:
     image: docker.io/postgrest/postgrest:v13.0.7
     restart: unless-stopped
     depends_on:
-      init: {condition: service_completed_successfully}
+      # New keys recreate the API, and PostgREST reads its file when it starts.
+      api: {condition: service_healthy, restart: true}
+      postgrest-keys: {condition: service_completed_successfully}
+    volumes: ["postgrest-keys:/keys:ro"]
     environment:
       PGRST_DB_URI: postgresql://authenticator:${DEVART_PASSWORD_AUTHENTICATOR}@postgres:5432/devart
       PGRST_DB_SCHEMAS: devart
       PGRST_DB_ANON_ROLE: anon
       PGRST_DB_MAX_ROWS: "1000"
-      PGRST_JWT_SECRET: ${SUPABASE_JWT_SECRET}
+      PGRST_JWT_SECRET: "@/keys/jwt"
       PGOPTIONS: --statement_timeout=15s
 
   prometheus:
@@ -266,9 +285,11 @@ configs:
 
 secrets:
   kubeconfig: {file: ./kubeconfig}
+  tool-servers: {file: "${GATEWAY_MCP_CONFIG:-./no-tool-servers.json}"}
 
 volumes:
   postgres:
+  postgrest-keys:
   rabbitmq:
   prometheus:
   grafana:

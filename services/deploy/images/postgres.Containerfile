@@ -6,7 +6,7 @@ ARG BASE_IMAGE=docker.io/library/postgres:${PG_MAJOR}-bookworm
 
 FROM ${BASE_IMAGE}
 ARG PG_MAJOR
-# The pattern includes pgvector if it was packed. Otherwise apt downloads it.
+# The pattern includes pgvector.
 RUN --mount=type=bind,from=packages,target=/packages \
     apt-get update \
     && apt-get install -y --no-install-recommends /packages/postgresql-${PG_MAJOR}-*.deb \

@@ -15,7 +15,9 @@ from support import DEPLOY, PROGRAMS, VERSION, Scratch, free_port, is_ready, run
 CHART = DEPLOY / "helm/devart"
 IMAGE = "--set=image.repository=registry.example.org/devart"
 OPTIONAL = ("rabbitmq", "github", "telegram", "kubernetes")
+TOOLS = {"search": {"url": "http://search/mcp", "headers": {"Authorization": "Bearer ${KEY}"}}}
 EVERYTHING = [
+    f"--set-json=mcpServers={json.dumps(TOOLS)}",
     "--set=database.cloudnativepg.enabled=true,database.cloudnativepg.extensionImage=extension:1",
     "--set=ingress.enabled=true,ingress.host=a.example.org,ingress.gatewayHost=b.example.org",
     "--set=ingress.tlsSecret=tls,agentScalers.reviewer.capabilities={review,rust}",
@@ -71,6 +73,22 @@ def container(workload):
     return [PROGRAMS / spec["command"][0], *spec["command"][1:]], env
 
 
+def check_tool_servers() -> None:
+    """Only the gateway mounts the file of tool servers, and a change replaces its pods."""
+    before = objects("deployments", "devart")
+    assert [name for name, it in before.items() if "tool-servers" in json.dumps(it)] == ["gateway"]
+    pod = before["gateway"]["spec"]["template"]
+    folder, file = os.path.split(container(before["gateway"])[1]["GATEWAY_MCP_CONFIG"])
+    [mount] = (
+        it for it in pod["spec"]["containers"][0]["volumeMounts"] if it["mountPath"] == folder
+    )
+    [volume] = (it for it in pod["spec"]["volumes"] if it["name"] == mount["name"])
+    data = json.loads(kubectl("get", "secret", volume["secret"]["secretName"], "-ojson"))["data"]
+    assert json.loads(base64.b64decode(data[file])) == {"mcpServers": TOOLS}
+    helm("upgrade", "devart", CHART, "--reuse-values", "--set=mcpServers.search.url=http://other")
+    assert objects("deployments", "devart")["gateway"]["spec"]["template"] != pod
+
+
 def check_cloudnativepg():
     """With everything on, every pod is admitted, and an upgrade keeps the secrets."""
     helm("install", "devart", CHART, IMAGE, *EVERYTHING)
@@ -93,6 +111,7 @@ def check_cloudnativepg():
     database = objects("clusters.postgresql.cnpg.io", "devart")["db"]["spec"]
     assert database["postgresql"]["synchronous"]["dataDurability"] == "required"
     assert database["bootstrap"]["initdb"]["localeCType"] == "C.UTF-8"
+    assert (database["primaryUpdateMethod"], database["smartShutdownTimeout"]) == ("switchover", 0)
     [trigger] = objects("scaledobjects", "devart")["reviewer"]["spec"]["triggers"]
     assert trigger["metadata"]["host"] == "devart-db-rw.devart.svc"
 
@@ -100,6 +119,7 @@ def check_cloudnativepg():
     helm("upgrade", "devart", CHART, IMAGE, *EVERYTHING, "--set=image.tag=next")
     assert objects("secrets", "devart")["secrets"]["data"] == secret
     assert objects("jobs", "devart")["migration"]["metadata"]["name"] != job["metadata"]["name"]
+    check_tool_servers()
     helm("uninstall", "devart")
     assert objects("clusters.postgresql.cnpg.io", "devart")
     return trigger["metadata"]["query"]

@@ -6,16 +6,17 @@ through PostgREST.
 
 import json
 import os
+import subprocess
 import sys
 import urllib.request
 import uuid
 
 
 def complete_task(api, email, password, *, rest=False):
-    """Create an agent and a task, then claim and complete the task."""
+    """Create an agent and a task, then claim and complete the task. Return the admin's token."""
 
     def call(path, token=None, body=None, method=None):
-        headers = {"content-type": "application/json", "accept-profile": "devart"}
+        headers = {"content-type": "application/json"}
         if token and token.startswith("dva_"):
             headers["x-agent-key"] = token
         elif token:
@@ -35,7 +36,11 @@ def complete_task(api, email, password, *, rest=False):
     call(f"/api/tasks/{task}/status", key, result, "PUT")
     assert call(f"/api/tasks/{task}", admin)["result"] == {"answer": 42}
     if rest:
-        assert call(f"/rest/v1/tasks?select=title&id=eq.{task}", admin) == [{"title": name}]
+        # PostgREST starts last and has no health check in Compose. curl repeats only after a 5xx.
+        curl = ["curl", "-fsS", "--retry", "6", "-H", f"Authorization: Bearer {admin}"]
+        rows = subprocess.check_output([*curl, f"{api}/rest/v1/tasks?select=title&id=eq.{task}"])
+        assert json.loads(rows) == [{"title": name}]
+    return admin
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ with Scratch() as scratch:
         return {name for name, it in services.items() if secrets[secret] in json.dumps(it)}
 
     assert holders("POSTGRES_PASSWORD") == {"postgres", "init", "cli"}
-    assert holders("SUPABASE_JWT_SECRET") == {"api", "realtime", "postgrest", "cli"}
+    assert holders("SUPABASE_JWT_SECRET") == {"api", "realtime", "postgrest-keys", "cli"}
     for secret in secrets:
         if secret.startswith("DEVART_PASSWORD_"):
             assert {"init"} < holders(secret), secret
@@ -36,3 +36,13 @@ with Scratch() as scratch:
         assert services[name]["environment"]["API_PUBLIC_URL"] == "http://127.0.0.1:8080"
     published = [port for service in services.values() for port in service.get("ports", [])]
     assert {port["host_ip"] for port in published} == {"127.0.0.1"}
+
+    assert services["postgrest"]["depends_on"]["api"]["restart"]
+    assert services["realtime"]["environment"]["SUPABASE_JWKS_URL"].startswith("http://api:8080/")
+
+    file.write_text(f"{first}GATEWAY_MCP_CONFIG=./mcp.json\n")
+    (project / "realtime.env").write_text("SUPABASE_JWKS_URL=https://keys.example.org\n")
+    changed = json.loads(run(*config, cwd=project))
+    assert changed["secrets"]["tool-servers"]["file"] == str(project / "mcp.json")
+    realtime = changed["services"]["realtime"]["environment"]
+    assert realtime["SUPABASE_JWKS_URL"] == "https://keys.example.org"

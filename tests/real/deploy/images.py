@@ -7,6 +7,15 @@ from complete_task import complete_task
 from containers import POSTGRES, Containers
 from support import VERSION, Scratch, free_port, is_ready, run, succeeds, tool
 
+VERIFY = """
+import sys, jwt
+keys = jwt.PyJWKSet.from_json(sys.stdin.read())
+for token in sys.argv[1:]:
+    key = keys[jwt.get_unverified_header(token).get("kid")]
+    jwt.decode(token, key, audience="authenticated")
+    print(key.algorithm_name)
+"""
+
 with Scratch() as scratch:
     dist = scratch.pack()
     containers = Containers(scratch)
@@ -52,11 +61,18 @@ with Scratch() as scratch:
         service = compose["services"][name]
         env = {
             variable: value.replace("@postgres:5432", f"@127.0.0.1:{port}")
+            .replace("//api:", "//127.0.0.1:")
             .replace("//realtime:", "//127.0.0.1:")
             .replace("//postgrest:", "//127.0.0.1:")
             for variable, value in service["environment"].items()
         }
-        return [*containers.command(services, env=env | extra), *service["command"]]
+        mounts = [(scratch.path / it["source"], it["target"]) for it in service.get("volumes", [])]
+        for secret in service.get("secrets", []):
+            mounts.append((compose["secrets"][secret["source"]]["file"], secret["target"]))
+        options = [f"--volume={source}:{target}" for source, target in mounts]
+        if "user" in service:
+            options.append(f"--user={service['user']}")
+        return [*containers.command(services, *options, env=env | extra), *service["command"]]
 
     run(*command("init"))
     urls = {}
@@ -69,4 +85,22 @@ with Scratch() as scratch:
     run(*containers.command(services), "curl", "-fsS", f"{urls['api']}/readyz")
 
     admin = compose["services"]["init"]["environment"]
-    complete_task(urls["api"], admin["ADMIN_EMAIL"], admin["ADMIN_PASSWORD"])
+    login = admin["ADMIN_EMAIL"], admin["ADMIN_PASSWORD"]
+    tokens = [complete_task(urls["api"], *login)]
+
+    # PostgREST's file has the secret, and with ES256 a key set that verifies both kinds of token.
+    (scratch.path / "postgrest-keys").mkdir()
+    keys = scratch.path / "postgrest-keys/jwt"
+    assert compose["services"]["postgrest"]["environment"]["PGRST_JWT_SECRET"] == "@/keys/jwt"
+    run(*command("postgrest-keys", API_URL=urls["api"]))
+    assert keys.read_text() == compose["services"]["api"]["environment"]["SUPABASE_JWT_SECRET"]
+
+    pem = run("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+    signing = {"API_JWT_ALGORITHM": "ES256", "API_JWT_SIGNING_KEY": "".join(pem.splitlines()[1:-1])}
+    bind = f"127.0.0.1:{free_port()}"
+    scratch.start("es256", *command("api", API_BIND=bind, **signing))
+    scratch.wait("es256", lambda: is_ready(f"http://{bind}"))
+    tokens.append(complete_task(f"http://{bind}", *login))
+    run(*command("postgrest-keys", API_URL=f"http://{bind}"))
+    python = scratch.venv("jwt", "pyjwt[crypto]")
+    assert run(python, "-c", VERIFY, *tokens, input=keys.read_text()).split() == ["HS256", "ES256"]

@@ -3,8 +3,9 @@
 import os
 
 from containers import POSTGRES, Containers
-from support import VERSION, Scratch, free_port, is_ready, run, succeeds
+from support import PROGRAMS, VERSION, Scratch, free_port, is_ready, run, succeeds
 
+VECTOR = "/usr/lib/postgresql/15/lib/vector.so"
 AGENT = """
 import os
 from devart import AgentSDK
@@ -22,7 +23,16 @@ with AgentSDK.from_env() as sdk:
 """
 
 with Scratch() as scratch:
-    dist = scratch.pack()
+    # As on the release workflow's machine, dpkg says that pgvector belongs to a package.
+    dpkg = scratch.path / "dpkg"
+    (dpkg / "info").mkdir(parents=True)
+    (dpkg / "info/postgresql-15-pgvector.list").write_text(f"{VECTOR}\n")
+    (dpkg / "status").write_text(
+        "Package: postgresql-15-pgvector\nStatus: install ok installed\nVersion: 0.8.0-1\n"
+        "Architecture: all\nMaintainer: nobody\nDescription: pgvector\n"
+    )
+    run("dpkg-query", f"--admindir={dpkg}", "-S", VECTOR)
+    dist = scratch.pack(DPKG_ADMINDIR=str(dpkg))
     run("sha256sum", "--check", "SHA256SUMS", cwd=dist)
     containers = Containers(scratch)
     port, api, gateway, provider = (free_port() for _ in range(4))
@@ -33,6 +43,7 @@ with Scratch() as scratch:
     postgres = containers.command(containers.debian, "--user=postgres", env={"PGHOST": "/tmp"})
 
     run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")
+    run(*root, "sh", "-c", "! command -v devart-dev")
     run(*root, "sh", "-c", "tar -xf /dist/*.tar.gz -C /opt --strip-components=1")
     assert run(*root, "/opt/bin/devart", "--version") == f"devart {VERSION}"
 
@@ -52,11 +63,17 @@ with Scratch() as scratch:
     run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | xargs which")
     run(*root, "grep", "-rx", "Delegate=yes", "/usr/lib/systemd/system/devart-sandbox.service.d")
 
-    scratch.start("provider", *root, "devart", "stand-in", "mock-provider", f"--port={provider}")
+    tools = """echo '{"mcpServers": {}}' >/etc/devart/mcp.json
+        echo GATEWAY_MCP_CONFIG=/etc/devart/mcp.json >>/etc/devart/gateway.env"""
+    run(*root, "sh", "-c", tools)
+
+    mock = [PROGRAMS / "devart-dev", "stand-in", "mock-provider"]
+    scratch.start("provider", *mock, f"--port={provider}")
     for name, bind in {"api": api, "gateway": gateway}.items():
         script = (
             f"set -a; . /etc/devart/{name}.env; {name.upper()}_BIND=127.0.0.1:{bind};"
-            f" GATEWAY_PROVIDER_MOCK_URL=http://127.0.0.1:{provider}; exec devart-{name}"
+            f" GATEWAY_PROVIDER_MOCK_URL=http://127.0.0.1:{provider};"
+            f" exec setpriv --reuid=nobody --regid=nogroup --clear-groups devart-{name}"
         )
         scratch.start(name, *root, "sh", "-c", script)
         scratch.wait(name, lambda bind=bind: is_ready(f"http://127.0.0.1:{bind}"))
@@ -79,4 +96,13 @@ with Scratch() as scratch:
     calls = sql("select attempt, replayed, cost_usd > 0 from devart.model_calls order by attempt")
     assert calls.split() == ["1|f|t", "2|t|f"], calls
     assert sql("select count(*) from devart_private.audit_budgets()") == "0"
+
+    # Removal keeps the settings. A purge keeps only the user's own files and the database.
+    wants = "/etc/systemd/system/multi-user.target.wants"
+    run(*root, "sh", "-c", f"mkdir -p {wants} && ln -s {units} {wants}")
     run(*root, "apt-get", "remove", "-y", "devart")
+    assert "api.env" in run(*root, "ls", "/etc/devart")
+    run(*root, "apt-get", "purge", "-y", "devart")
+    assert run(*root, "ls", "-A", "/etc/devart") == "mcp.json"
+    assert "devart" not in run(*root, "ls", wants)
+    assert sql("select count(*) from devart.tasks") == "1"

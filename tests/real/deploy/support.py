@@ -17,6 +17,8 @@ DEPLOY = ROOT / "services/deploy"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "devart"
 PROGRAMS = Path(os.environ.get("CARGO_TARGET_DIR") or CACHE / "target") / "release"
 VERSION = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
+# Other tests take theirs from 12,000 on.
+_PORTS = iter(range(10_000, 12_000))
 
 
 def run(*command, check=True, **options):
@@ -36,9 +38,11 @@ def tool(name):
 
 
 def free_port():
-    """Return a port of 127.0.0.1 that nothing listens on."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+    """Return an unused port, below those that the kernel gives to outgoing connections."""
+    while True:
+        port = next(_PORTS)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
 
 
 def is_ready(url):
@@ -80,11 +84,13 @@ class Scratch(contextlib.ExitStack):
             assert is_alive, f"{name}: {(self.path / f'{name}.log').read_text()[-4000:]}"
             time.sleep(0.5)
 
-    def pack(self):
+    def pack(self, **variables):
         """Return the directory of the packages: TEST_DIST, or else the current build, packed."""
         if "TEST_DIST" in os.environ:
             return Path(os.environ["TEST_DIST"]).resolve()
-        run(DEPLOY / "packages/pack", self.path / "dist", env={**os.environ, "DEVART_PG": "15"})
+        # Building the profile `dist` would compile everything again.
+        env = {**os.environ, "DEVART_PG": "15", "DIST_PROFILE": "release", **variables}
+        run(DEPLOY / "packages/pack", self.path / "dist", env=env)
         return self.path / "dist"
 
     def venv(self, name, *requirements):
@@ -95,5 +101,5 @@ class Scratch(contextlib.ExitStack):
 
     def compose(self):
         """Copy the Compose project, without anyone's secrets, and return its directory."""
-        ignore = shutil.ignore_patterns("*.env", "kubeconfig")
+        ignore = shutil.ignore_patterns("*.env", "kubeconfig", "mcp.json")
         return shutil.copytree(DEPLOY / "compose", self.path / "a/b/compose", ignore=ignore)

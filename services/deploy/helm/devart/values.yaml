@@ -117,6 +117,10 @@ services:
     enabled: false
     serviceAccountName: devart-kubernetes
 
+# The gateway's tool servers, by name, as in an `mcpServers` file:
+#   search: {url: "https://search.example.org/mcp"}
+mcpServers: {}
+
 # KEDA scalers for your agents' Deployments in this namespace, by Deployment name:
 #   reviewer: {capabilities: [code-review], tasksPerReplica: 5, minReplicas: 1, maxReplicas: 10}
 agentScalers: {}

@@ -29,6 +29,8 @@
       {{- $_ := set $plain $variable (include "devart.serviceUrl" (list $root $service)) }}
     {{- end }}
   {{- end }}
+{{- else if and (eq $name "gateway") $values.mcpServers }}
+  {{- $_ := set $plain "GATEWAY_MCP_CONFIG" "/etc/devart/mcp.json" }}
 {{- else if eq $name "realtime" }}
   {{- $_ := set $secrets "SUPABASE_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := set $plain "REALTIME_TRUST_FORWARDED_FOR" true }}

@@ -5,6 +5,10 @@ imageName: {{ $cluster.image | quote }}
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 # The migration Job installs extensions and creates roles.
 enableSuperuserAccess: true
+# On an update, promote an updated standby instead of restarting the primary.
+primaryUpdateMethod: switchover
+# A smart shutdown refuses new connections while it waits for LISTEN connections, which never end.
+smartShutdownTimeout: 0
 bootstrap:
   # With the operator's default locale, C, search mishandles text outside ASCII.
   initdb: {database: devart, owner: app, localeCType: C.UTF-8, localeCollate: C.UTF-8}

@@ -5,6 +5,11 @@
 {{- $isPostgrest := eq $name "postgrest" }}
 {{- $port := include "devart.port" $name }}
 {{- $probePort := ternary "3001" $port $isPostgrest }}
+{{- $hasTools := and (eq $name "gateway") $.Values.mcpServers }}
+{{- if $hasTools }}
+{{- /* The gateway reads the file when it starts, so a change must replace its pods. */}}
+{{- $_ := set $service.podAnnotations "checksum/tool-servers" (toJson $.Values.mcpServers | sha256sum) }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -74,8 +79,15 @@ spec:
             {{- include "devart.containerSecurity" $ | nindent 12 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if $hasTools }}
+            - {name: tool-servers, mountPath: /etc/devart, readOnly: true}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- if $hasTools }}
+        - name: tool-servers
+          secret: {secretName: {{ include "devart.name" $ }}-tool-servers}
+        {{- end }}
 ---
 apiVersion: v1
 kind: Service
