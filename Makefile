@@ -54,7 +54,7 @@ check: devart
 
 fmt:
 	cargo fmt --all
-	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format agents tests
+	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format $$(python3 tests/check/repository.py '*.py')
 
 # Regenerates docs/reference from the programs, the SDK and this clone's database, which it starts.
 docs: devart
@@ -83,4 +83,4 @@ dist: devart
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
 	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 13 minutes on 2 cores."
-	cargo build --release --locked --bin devart
+	cargo build --release --locked --bin devart --bin devart-dev

@@ -40,11 +40,13 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.expected_hours devart.github_rules devart.holds devart.knowledge_backlog devart.knowledge_base
          devart.marketplace devart.marketplace_items devart.queue_depth devart.run_nodes devart.sandbox_uses devart.schedule_starts devart.schedules
          devart.model_calls devart.model_catalog devart.model_status devart.models
+         devart.gateways devart.model_health
          devart.service_accounts devart.service_prices devart.service_registry
          devart.service_status devart.service_usage devart.service_windows
          devart.spending_forecast devart.stops devart.stuck devart.system_settings
          devart.task_cost_summary devart.task_dependencies devart.task_events devart.task_flags
          devart.task_logs devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
+         devart.server_tools devart.tool_calls devart.tool_rules devart.tool_servers devart.tools
          devart.usage_hours devart.user_roles devart.workflow_run_progress
          devart.workflow_runs devart.workflows",
         "is the API, and no secret; who has no role is shown no row by its policies",
@@ -93,7 +95,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.confirm_step devart.decide_approval devart.end_grant devart.request_grant
-         devart.trust_task",
+         devart.approve_budget devart.trust_task",
         "refuses all but people who supervise; nobody may write decisions by hand",
     ),
     (
@@ -121,14 +123,14 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.correct_charge devart.correct_service_price devart.defer_service
-         devart.add_model devart.remove_model
+         devart.add_model devart.remove_model devart.test_model devart.update_model_prices
          devart.delete_budget devart.end_service_price devart.increase_budget
          devart.release_charge devart.set_service_price devart.update_budget devart.update_service",
         "refuses who may not manage this money; nobody may write charges and prices by hand",
     ),
     (
         DEFINER,
-        "devart.reset_setting devart.set_setting",
+        "devart.delete_tool_rule devart.reset_setting devart.set_setting devart.set_tool_rule",
         "refuses all but admins, and checks each value",
     ),
     (

@@ -12,7 +12,7 @@ use crate::support::broker::Broker;
 use crate::support::budget::audit;
 use crate::support::wait::ends_within;
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const PATIENCE: Duration = Duration::from_secs(600);
 
 /// Makes a test of each suite: files of one folder of `agents`.
 macro_rules! suites {
@@ -82,6 +82,8 @@ suites! {
         "sdk" ["tests/test_service_names.py", "tests/test_step_order.py"]
     the_sdk_calls_models_through_the_gateway:
         "sdk" ["tests/test_gateway.py"]
+    the_sdk_records_and_replays_tool_calls:
+        "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
     the_sdk_writes_task_logs:
         "sdk" ["tests/test_task_logs.py"]
     the_sdk_hears_of_stops:

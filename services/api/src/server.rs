@@ -8,8 +8,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use devart_kit::config::comma_separated;
 use devart_kit::connections::{self, Door, Tls};
-use devart_kit::first_answer::FirstAnswer;
 use devart_kit::listener::{Listener, Wakeups};
+use devart_kit::startup_check::StartupCheck;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
@@ -17,10 +17,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::app;
 use crate::config::Config;
+use crate::email::deliver_letters;
 use crate::error::ApiError;
 use crate::http::{cors, security_headers};
 use crate::pools;
-use crate::post::deliver_letters;
 use crate::state::AppState;
 
 /// Fires when tasks became claimable.
@@ -58,7 +58,7 @@ pub async fn serve(
     })?;
     let listener = Listener::spawn(listening, shutdown.clone());
     let wakeups = listener.subscribe(TASKS_CHANNEL);
-    tokio::spawn(Arc::clone(&state.waiting_room).serve(wakeups, shutdown.clone()));
+    tokio::spawn(Arc::clone(&state.long_poll).serve(wakeups, shutdown.clone()));
     let embeddings = listener.subscribe(KNOWLEDGE_CHANNEL);
     tokio::spawn(tell(state.clone(), embeddings, |state| &state.embedded));
     let sandboxes = listener.subscribe(SANDBOXES_CHANNEL);
@@ -67,7 +67,7 @@ pub async fn serve(
     }));
     let letters = tokio::spawn(deliver_letters(state.clone(), listener, shutdown.clone()));
     Arc::clone(&state.limits).forget_quiet_keys(shutdown.clone());
-    let first_answer = FirstAnswer::ask(state.pools.readiness.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(state.pools.readiness.clone(), &shutdown);
     tokio::spawn(keep_asking_for_the_schema(state.clone()));
     if !config.maintain_interval.is_zero() {
         let (state, shutdown) = (state.clone(), shutdown.clone());
@@ -97,12 +97,12 @@ pub async fn serve(
     tokio::select! {
         () = server => {}
         () = drain_deadline(&shutdown) => {
-            tracing::warn!("requests were still under way after {DRAIN_TIMEOUT:?}");
+            tracing::warn!("requests were still in progress after {DRAIN_TIMEOUT:?}");
         }
     }
     // It has been told to stop, too; what it cannot finish comes back.
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, letters).await;
-    let outcome = first_answer.outcome().await;
+    let outcome = startup_check.outcome().await;
     state.pools.close().await;
     tracing::info!("stopped");
     outcome.map_err(anyhow::Error::from)
@@ -134,7 +134,7 @@ async fn keep_asking_for_the_schema(state: AppState) {
 }
 
 fn too_many_connections() -> Response {
-    let detail = "there are too many connections, in all or from your address; close some";
+    let detail = "there are too many connections, in total or from your address; close some";
     let status = StatusCode::SERVICE_UNAVAILABLE;
     protected(ApiError::new(status, "too_many_connections", detail))
 }
@@ -145,7 +145,7 @@ fn unreadable(status: StatusCode) -> Response {
         StatusCode::URI_TOO_LONG => ("uri_too_long", "the request's URL is too long"),
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => (
             "head_too_large",
-            "the request's headers must be at most 100, and 64 KiB in all",
+            "a request may have at most 100 headers, totaling at most 64 KiB",
         ),
         _ => ("malformed_request", "this is not a valid HTTP/1.1 request"),
     };

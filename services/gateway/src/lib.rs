@@ -12,6 +12,7 @@ mod chain;
 pub mod config;
 mod credential;
 mod ending;
+mod endpoint;
 mod error;
 mod estimate;
 mod in_flight;
@@ -20,13 +21,14 @@ mod observe;
 pub mod providers;
 mod refusal;
 mod relay;
+mod report;
 mod request;
-mod route;
 mod routes;
 mod settlement;
 mod sse;
 mod state;
 mod store;
+mod tools;
 mod usage;
 mod wire;
 
@@ -36,9 +38,9 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
-use devart_kit::endpoint::{self, ReadyCheck};
-use devart_kit::first_answer::FirstAnswer;
+use devart_kit::endpoint::ReadyCheck;
 use devart_kit::health::database_problem;
+use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
@@ -84,17 +86,23 @@ pub async fn serve(
     });
     let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
-    let first_answer = FirstAnswer::ask(pool.clone(), &shutdown);
+    let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
+    let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
         format!("cannot listen on {bind}: is the port already taken?")
     })?;
     let (bind, providers) = (socket.local_addr()?, gateway.providers.names());
     tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
-    let probes = endpoint::router(metrics, ready_check(pool, shutdown.clone()));
+    gateway
+        .tasks
+        .spawn(report::run(Arc::clone(&gateway), shutdown.clone()));
+    let probes = devart_kit::endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
-        router: probes.merge(routes::router(Arc::clone(&gateway))),
+        router: probes
+            .merge(tools)
+            .merge(routes::router(Arc::clone(&gateway))),
         turned_away: routes::too_many_connections,
         tls: None,
         unreadable: IntoResponse::into_response,
@@ -107,7 +115,7 @@ pub async fn serve(
     gateway.tasks.close();
     gateway.tasks.wait().await;
     tracing::info!("stopped");
-    first_answer.outcome().await?;
+    startup_check.outcome().await?;
     Ok(())
 }
 
@@ -116,7 +124,7 @@ fn ready_check(pool: PgPool, shutdown: CancellationToken) -> ReadyCheck {
         let (pool, shutdown) = (pool.clone(), shutdown.clone());
         Box::pin(async move {
             if shutdown.is_cancelled() {
-                return Some("it is stopping".to_owned());
+                return Some("the gateway is stopping".to_owned());
             }
             database_problem(&pool).await.map(|it| it.to_string())
         })

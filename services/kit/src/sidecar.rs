@@ -16,10 +16,10 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::config::{PoolArgs, TelemetryArgs};
 use crate::db::{self, Database};
 use crate::endpoint::{self, ReadyCheck};
-use crate::first_answer::FirstAnswer;
 use crate::health::database_problem;
 use crate::http_client::install_ring;
 use crate::outbox::{self, OutboxHandler, OutboxOptions};
+use crate::startup_check::StartupCheck;
 use crate::{memory, shutdown, telemetry};
 
 /// A claim that was not answered for longer is no usual one.
@@ -74,9 +74,10 @@ impl Sidecar {
         let shutdown = shutdown::on_signal()?;
         let url = args.database_url.expose_secret();
         let options = db::connect_options(url, application, &args.pool)
-            .context("BRIDGE_DATABASE_URL is not a database URL that can be used")?;
+            .context("BRIDGE_DATABASE_URL is not a valid database URL")?;
         let listening = db::listen_options(url, application, &args.pool).context(
-            "DATABASE_DIRECT_URL, or BRIDGE_DATABASE_URL without it, cannot be used for LISTEN",
+            "DATABASE_DIRECT_URL (or BRIDGE_DATABASE_URL if it is not set) cannot be used for \
+             LISTEN",
         )?;
         Ok(Self {
             database: Database::open(options, listening, &args.pool, &shutdown),
@@ -97,9 +98,9 @@ impl Sidecar {
     where
         F: Future<Output = anyhow::Result<()>>,
     {
-        let first_answer = FirstAnswer::ask(self.database.pool.clone(), &self.shutdown);
+        let startup_check = StartupCheck::ask(self.database.pool.clone(), &self.shutdown);
         let outcome = work(self).await;
-        first_answer.outcome().await?;
+        startup_check.outcome().await?;
         outcome
     }
 
@@ -169,5 +170,5 @@ fn silence(database: &Database) -> Option<String> {
         .silent_for()
         .filter(|it| *it > LONG_SILENCE)?;
     let seconds = silent.as_secs();
-    Some(format!("the database has not answered for {seconds} s"))
+    Some(format!("the database has not responded for {seconds} s"))
 }

@@ -67,7 +67,7 @@ with Scratch() as scratch:
         echo GATEWAY_MCP_CONFIG=/etc/devart/mcp.json >>/etc/devart/gateway.env"""
     run(*root, "sh", "-c", tools)
 
-    mock = [PROGRAMS / "devart-dev", "stand-in", "mock-provider"]
+    mock = [PROGRAMS / "devart", "stand-in", "mock-provider"]
     scratch.start("provider", *mock, f"--port={provider}")
     for name, bind in {"api": api, "gateway": gateway}.items():
         script = (

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use crate::dotenv;
 use crate::random;
 use crate::run_as::ServerUser;
-use crate::{sourced, whose};
+use crate::{ownership, sourced};
 
 /// The longest directory in which a Unix socket of Postgres still fits (107 bytes with `/.s.PGSQL.65535.lock`).
 const LONGEST_SOCKET_DIR: usize = 80;
@@ -132,7 +132,7 @@ impl Layout {
             let theirs = std::fs::canonicalize(clone.join(".devart/state"));
             theirs.is_ok_and(|it| it == self.resolved_state())
         };
-        (!whose::is_same(&owner, &self.repo) && leads_there(&owner)).then_some(owner)
+        (!ownership::is_same(&owner, &self.repo) && leads_there(&owner)).then_some(owner)
     }
 
     /// What the note in a state outside of the clone says.
@@ -262,8 +262,7 @@ impl Layout {
 
     fn note_owner(&self, state: &Path) -> Result<()> {
         let note = format!("{}{}{}", NOTE.0, self.repo.display(), NOTE.1);
-        std::fs::write(state.join("README"), note)
-            .context("writing the note about whose state this is")
+        std::fs::write(state.join("README"), note).context("recording the state directory's clone")
     }
 }
 
@@ -276,7 +275,7 @@ fn environment() -> BTreeMap<String, String> {
 }
 
 fn make_dir(path: &Path, mode: u32) -> Result<()> {
-    std::fs::create_dir_all(path).with_context(|| format!("making {}", path.display()))?;
+    std::fs::create_dir_all(path).with_context(|| format!("creating {}", path.display()))?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode))
         .with_context(|| format!("setting the mode of {}", path.display()))
 }
