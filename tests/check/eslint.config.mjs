@@ -5,9 +5,9 @@ const js = createRequire(new URL("../../agents/sdk-ts/", import.meta.url))("@esl
 
 const readonly = (names) => Object.fromEntries(names.map((name) => [name, "readonly"]));
 const BROWSER = [
-  "document", "getComputedStyle", "history", "innerHeight", "innerWidth", "localStorage", "location",
-  "matchMedia", "MutationObserver", "navigator", "requestAnimationFrame", "sessionStorage",
-  "WebSocket", "window",
+  "addEventListener", "document", "getComputedStyle", "history", "innerHeight", "innerWidth",
+  "localStorage", "location", "matchMedia", "MutationObserver", "navigator", "OffscreenCanvas",
+  "requestAnimationFrame", "sessionStorage", "WebSocket", "window",
 ];
 
 export default [

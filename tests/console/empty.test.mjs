@@ -1,6 +1,5 @@
 // What pages say while there is nothing on them: what would be there, and a command that makes some.
 
-import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

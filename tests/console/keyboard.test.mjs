@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+/* global latest:writable, reached, unseen */
 import { test } from "node:test";
 import { hrefsIn, isLoaded, makeThings, pressed, signedIn, startGrafana } from "./surroundings.mjs";
 

@@ -3,6 +3,7 @@
 There are no nodes, so the test runs the pods' commands itself, with the pods' variables.
 """
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import base64
 import json
 import os

@@ -1,5 +1,6 @@
 """cargo installs the CLI from a git URL. This compiles it from scratch."""
 
+# mypy: allow-untyped-calls
 from support import ROOT, VERSION, Scratch, run
 
 with Scratch() as scratch:

@@ -1,5 +1,6 @@
 """A real Kubernetes API server without nodes, with the CRDs that the chart uses."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import json
 import secrets
 from pathlib import Path

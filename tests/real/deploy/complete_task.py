@@ -4,6 +4,7 @@ The release workflow runs this against Compose and kind too. With --rest it also
 through PostgREST.
 """
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import json
 import os
 import subprocess

@@ -1,5 +1,6 @@
 """The Compose file is valid, has no default secret, and gives each service only its own."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import json
 
 from support import Scratch, run, tool

@@ -1,5 +1,6 @@
 """Images and containers without a daemon or a registry. Needs root."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import shutil
 
 from support import CACHE, DEPLOY, run

@@ -1,5 +1,6 @@
 """The images, started with the commands and variables of the Compose file, complete a task."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import json
 from pathlib import Path
 

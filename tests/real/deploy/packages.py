@@ -1,5 +1,6 @@
 """The packages in a clean Debian root: `devart init`, then a crashed agent that pays only once."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import os
 
 from containers import POSTGRES, Containers

@@ -1,5 +1,6 @@
 """pip installs the SDK from a git URL."""
 
+# mypy: allow-untyped-calls
 from support import ROOT, VERSION, Scratch, run
 
 with Scratch() as scratch:

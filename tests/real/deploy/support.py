@@ -1,5 +1,6 @@
 """What the deployment tests share: commands, servers, tools and the packages."""
 
+# mypy: allow-untyped-defs, allow-untyped-calls
 import contextlib
 import os
 import shutil

@@ -1,6 +1,7 @@
 // What only a page does: it keeps its session, and people leave it and come back. All other files
 // run in Chromium and in Node (mod.rs).
 
+/* global auth, events */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "./chromium.mjs";

@@ -1,5 +1,6 @@
 // Chromium, and the page on which the client runs there: of another origin than the API's.
 
+/* global supabase */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
