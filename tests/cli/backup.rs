@@ -110,6 +110,7 @@ async fn migrate_refuses_a_database_that_was_restored_without_its_roles() -> Res
 #[tokio::test]
 async fn migrate_refuses_a_database_that_was_restored_before_its_roles_existed() -> Result<()> {
     let db = crate::support::Database::create().await?;
+    db.breaks_schema();
     let url = db.url();
     let restored = "
         alter schema devart owner to current_user;
