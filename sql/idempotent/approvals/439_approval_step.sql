@@ -107,6 +107,8 @@ begin
     if found then
         v_next := devart_private.request_step_approval(s, v_asked.requested_by)
         from devart.task_steps s where s.task_id = p_task_id and s.key = v_asked.detail ->> 'step';
+        update devart.approvals a set detail = v_asked.detail || a.detail, summary = v_asked.summary
+        where a.id = v_next.id and v_asked.detail ? 'tool';
         update devart.task_waits w
         set approval_id = v_next.id, expires_at = v_next.expires_at + interval '1 hour'
         where w.task_id = p_task_id;
