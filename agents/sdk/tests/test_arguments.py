@@ -111,7 +111,7 @@ def test_a_task_is_not_created_of_what_makes_no_sense(sdk: AgentSDK, name: str, 
 def test_what_is_no_id_text_or_task_is_refused_by_name(
     sdk: AgentSDK, name: str, call: Callable[[Any], object]
 ) -> None:
-    with pytest.raises((TypeError, ValueError), match=rf"\b{name} (must|has)"):
+    with pytest.raises((TypeError, ValueError), match=rf"\b{name} (must|contains)"):
         call(sdk)
 
 
