@@ -51,11 +51,10 @@ export class Lease {
   /** Returns whether the gateway has suspended the task. A framework may hide its response. */
   async isSuspended(): Promise<boolean> {
     if (!this.gatewayKey) return false;
-    const path = `/api/tasks/${this.task.task_id}`;
-    const options = { timeoutSeconds: 2, retrySeconds: 0 };
-    return this.api.request<Api["Task"]>("GET", path, undefined, options).then(
-      (task) => task.status === "AWAITING_APPROVAL",
+    // An agent cannot read a task that has left it, but the refusal has its status.
+    return this.send("extend-lease", { seconds: 60 }, { retrySeconds: 0 }).then(
       () => false,
+      (error: unknown) => error instanceof ApiError && error.message.includes("AWAITING_APPROVAL"),
     );
   }
 

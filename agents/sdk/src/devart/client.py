@@ -56,8 +56,6 @@ _HEARTBEAT_PATIENCE = Patience(answer_seconds=10.0, retry_seconds=0.0)
 _LEAVING_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=5.0)
 # Whoever connects to a broker tries again by itself.
 _LOGIN_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
-# The status only decides what is logged.
-_STATUS_PATIENCE = Patience(answer_seconds=2.0, retry_seconds=0.0)
 _MAX_ERROR_CHARACTERS = 10_000
 _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
@@ -602,11 +600,6 @@ class Client(
 
     def _is_consuming(self) -> bool:
         return self._at_work.is_set()
-
-    def _status_now(self, task: Task) -> str:
-        path, read = f"/api/tasks/{task.id}", TaskRecord.from_json
-        record: TaskRecord = self._call("GET", path, None, _STATUS_PATIENCE, read=read)
-        return record.status
 
     async def _in_thread(
         self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None

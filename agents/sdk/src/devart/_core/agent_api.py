@@ -52,9 +52,6 @@ class TaskApi(Protocol):
     ) -> HeartbeatAnswer:
         """Say that the agent is alive, and extend leases."""
 
-    def _status_now(self, task: Task) -> str:
-        """Return a task's status, without retrying."""
-
     def broker_login(self) -> tuple[str, str]:
         """Return the agent's id and its key."""
 

@@ -12,9 +12,9 @@ def is_suspended(client: TaskApi, task: Task) -> bool:
     attempt = task.attempt_state
     if not attempt.waits and attempt.gateway_key is not None:
         try:
-            status = client._status_now(task)
-        except DevartError:
-            return False
-        if status in ("AWAITING_APPROVAL", "WAITING"):
-            attempt.waits = task.reported = True
+            client.extend_lease(task, retry_seconds=0)
+        except DevartError as error:
+            # An agent cannot read a task that has left it, but the refusal has its status.
+            if error.code == "lease_lost" and "AWAITING_APPROVAL" in error.detail:
+                attempt.waits = task.reported = True
     return attempt.waits
