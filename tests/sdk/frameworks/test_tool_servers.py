@@ -32,7 +32,8 @@ def test_one_client_serves_the_attempts_before_and_after_an_approval(agent: Agen
 
 def test_a_script_that_is_killed_under_the_runner_is_replayed(world: World, folder: Path) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "allow"})
-    runner = [os.environ["DEVART_TEST_CLI"], "agent", "run", "--tools", "time,mail", "--"]
+    runner = [os.environ["DEVART_TEST_CLI"], "agent", "run", "--tools", "time,mail"]
+    runner += ["--env", "PYTHONPYCACHEPREFIX", "--"]
     case = Case([["time"], ["time"], ["post"], ["last"]])
     with closing(Agent(world, [*runner, RUNTIME, folder / "script.py"], folder)) as agent:
         task_id = agent.submit(case)
