@@ -54,7 +54,7 @@ check: devart
 
 fmt:
 	cargo fmt --all
-	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format agents tests
+	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format $$(python3 tests/check/repository.py '*.py')
 
 # Regenerates docs/reference from the programs, the SDK and this clone's database, which it starts.
 docs: devart

@@ -1,6 +1,5 @@
 // What pages say while there is nothing on them: what would be there, and a command that makes some.
 
-import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,6 +17,7 @@ const places = {
   "/runs": ["No runs yet"],
   "/schedules": ["No schedules yet", "mornings"],
   "/agents": ["No agents yet", "worker"],
+  "/tools": ["No tool servers yet", "*/delete_*"],
   "/sandboxes": ["No sandboxes yet"],
   "/models": ["No models yet", "qwen3"],
   "/calls": ["No model calls yet"],

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+/* global latest:writable, reached, unseen */
 import { test } from "node:test";
 import { hrefsIn, isLoaded, makeThings, pressed, signedIn, startGrafana } from "./surroundings.mjs";
 
@@ -11,6 +12,7 @@ const pages = {
   r: "Runs",
   d: "Schedules",
   a: "Agents",
+  n: "Tools",
   b: "Sandboxes",
   e: "Models",
   l: "Calls",
@@ -26,7 +28,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Models", "Costs", "Grafana", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Costs", "Grafana", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { API_URL, ask, inspect, signedIn, sql, until } from "./surroundings.mjs";
+import { inspect } from "./inspection.mjs";
+import { API_URL, ask, signedIn, sql, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
@@ -11,9 +12,9 @@ sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 
 const page = await signedIn("admin", "/tools");
 const timeline = page.getByRole("list", { name: "Task timeline" });
 
-async function post(url, key, body) {
+async function post(url, credential, body) {
   const headers = {
-    authorization: `Bearer ${key}`,
+    ...credential,
     "content-type": "application/json",
     accept: "application/json, text/event-stream",
   };
@@ -26,19 +27,22 @@ async function post(url, key, body) {
 /** Claims the next task, and returns what an agent can do with it. */
 function claim() {
   const [id, lease_token, key] = sql(`select task_id, lease_token, devart.gateway_token(task_id, lease_token)
-    from devart.claim_next_task('${agent.id}', lease_seconds => 600)`).split("|");
-  const send = (path, body) => post(`${API_URL}/api/tasks/${id}/${path}`, agent.api_key, { lease_token, ...body });
+    from devart.claim_next_task('${agent.id}')`).split("|");
+  sql(`select devart.extend_lease('${id}', '${lease_token}', 600)`);
+  const bearer = { authorization: `Bearer ${key}` };
+  const send = (path, body) =>
+    post(`${API_URL}/api/tasks/${id}/${path}`, { "x-agent-key": agent.api_key }, { lease_token, ...body });
   return {
     model: (content, model = "smart") =>
-      post(`${GATEWAY_URL}/v1/chat/completions`, key, { model, messages: [{ role: "user", content }] }),
-    server: (params) => post(`${GATEWAY_URL}/mcp/clock`, key, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
+      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [{ role: "user", content }] }),
+    server: (params) => post(`${GATEWAY_URL}/mcp/clock`, bearer, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
     /** Without a result, the call stays unfinished. Returns the verdict. */
     async tool(call, result) {
       const { verdict, call_id } = JSON.parse(await send("tool-calls", { occurrence: 1, ...call }));
       if (verdict === "run" && result) await send(`tool-calls/${call_id}/finish`, { result: JSON.stringify(result) });
       return verdict;
     },
-    complete: (result) => send("complete", { result }),
+    complete: (result) => sql(`select devart.complete_task('${id}', '${lease_token}', '${JSON.stringify(result)}')`),
     release: () => send("release", {}),
   };
 }
@@ -55,6 +59,8 @@ test("servers and their tools are listed, and an admin sets and deletes a rule",
   const servers = page.getByRole("table", { name: "Tool servers" });
   await servers.getByRole("row", { name: "broken" }).getByText("Failing").waitFor();
   await servers.getByText(sql("select last_error from devart.tool_servers where name = 'broken'")).waitFor();
+  await servers.getByRole("row", { name: "clock" }).waitFor();
+  assert.equal(sql("select last_error from devart.tool_servers where name = 'clock'"), "");
   const tool = page.getByRole("row", { name: "clock/convert_time" });
   await tool.getByText("Allow", { exact: true }).waitFor();
 
@@ -115,7 +121,7 @@ test("a tool call is approved with its exact arguments, and the timeline reads a
   await second.model("It is 10:05");
   assert.equal(await second.tool(email, { sent: true }), "run");
   await second.server({ name: "get_current_time", arguments: { timezone: "Europe/Oslo" } });
-  await second.complete("Refunded in full");
+  second.complete("Refunded in full");
 
   await page.goto(`/tasks/${task}`);
   await page.getByRole("tabpanel", { name: "Timeline" }).getByText("Refunded in full").waitFor();
@@ -160,7 +166,7 @@ test("a long call cannot be approved before it is shown, and becomes a standing 
   await colleague.close();
   const next = claim();
   assert.equal(await next.tool(publish("Another text"), "published"), "run");
-  await next.complete({});
+  next.complete({});
 });
 
 test("a call whose outcome is unknown shows its arguments, and is marked as done", async () => {
@@ -178,7 +184,7 @@ test("a call whose outcome is unknown shows its arguments, and is marked as done
   await isQueued(task);
   const last = claim();
   assert.equal(await last.tool(pay), "replay");
-  await last.complete({});
+  last.complete({});
 });
 
 test("an approver changes the amount of a budget request", async () => {
@@ -193,10 +199,10 @@ test("an approver changes the amount of a budget request", async () => {
   assert.equal(Number(await amount.inputValue()), Number(requested));
   await inspect(page, "inbox-budget-amount");
   await amount.fill("0.000001");
-  await decide("Raise budget");
+  await decide("Approve $0.000001");
   await page.getByText("must be at least").first().waitFor();
   await amount.fill("50");
-  await decide("Raise budget");
+  await decide("Approve $50.00");
   await isQueued(task);
   assert.equal(Number(sql("select budget_usd from devart.service_registry where name = 'dear'")), 50);
 });
