@@ -99,17 +99,12 @@ async fn neither_an_expired_approval_nor_an_expired_request_runs_the_tool() -> R
 }
 
 #[tokio::test]
-async fn running_calls_finish_before_the_task_waits() -> Result<()> {
+async fn a_slow_call_does_not_delay_an_approval_and_keeps_its_result() -> Result<()> {
     let world = World::start().await?;
-    let (claim, client) = world.task().await?;
+    let (_, client) = world.task().await?;
     let running = world.held_call(&client, "mail/look_up").await?;
-    let asking = world.pending_call(&client, "mail/send_email").await?;
-    assert_eq!(
-        queue::status(&world.db.owner, claim.task_id).await?,
-        "IN_PROGRESS"
-    );
+    fails(send_email(&client).await?, WAITS);
     world.release()?;
-    fails(asking.await??, WAITS);
     let (_, client) = world.after("approve").await?;
     assert_eq!(
         call(&client, "mail/look_up", json!({})).await?,

@@ -117,3 +117,18 @@ async fn without_replay_or_in_a_resumed_session_calls_get_new_results() -> Resul
     assert_eq!(world.received().len(), 6);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_manual_retry_reads_again_and_does_not_write_again() -> Result<()> {
+    let (world, claim, client) = allowed().await?;
+    let read = ran(call(&client, "mail/look_up", json!({})).await?);
+    let sent = ran(send_email(&client).await?);
+    queue::fail(&world.db.owner, &claim, false).await?;
+    world
+        .sql("select devart.retry_task(id) from devart.tasks")
+        .await?;
+    let (_, client) = world.claim().await?;
+    assert_ne!(ran(call(&client, "mail/look_up", json!({})).await?), read);
+    assert_eq!(send_email(&client).await?, sent);
+    Ok(())
+}

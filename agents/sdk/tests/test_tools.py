@@ -11,12 +11,13 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
+from uuid import UUID, uuid4
 
 import pytest
 from admin import Admin, Agent
 from anthropic import Anthropic
 from openai import OpenAI
-from pydantic import BaseModel
+from pydantic import BaseModel, Field
 
 from devart import Client, StepRefused, Task, TaskStopped, ToolRejected
 from devart.testing import Rehearsal
@@ -275,3 +276,42 @@ def test_an_approval_inside_a_step_is_refused(client: Client, twice: Twice) -> N
     refusal, _ = twice(lambda: client.step("outer")(lambda: tool("a")))
     assert isinstance(refusal, StepRefused)
     assert "outside of steps" in str(refusal)
+
+
+class Email(BaseModel):
+    to: str
+    id: UUID = Field(default_factory=uuid4)
+
+
+class SentEmail(Email):
+    server: str
+
+
+def test_generated_defaults_make_no_new_call_and_subclasses_lose_no_field(
+    client: Client, twice: Twice
+) -> None:
+    sent = []
+
+    @client.tool(effect="once")
+    def send(emails: list[Email]) -> Email:
+        sent.extend(emails)
+        return SentEmail(to=emails[0].to, server="smtp")
+
+    first, second = twice(lambda: send([Email(to="a")]))
+    assert (len(sent), first["server"], first) == (1, "smtp", second)
+
+
+def test_a_task_is_not_done_if_a_call_could_not_ask_for_approval(
+    admin: Admin, agent: Agent, client: Client
+) -> None:
+    @client.tool(approval=True)
+    def send() -> None: ...
+
+    @client.tool
+    def outer() -> None:
+        with contextlib.suppress(Exception):
+            send()
+
+    task_id = admin.create_task(agent, max_retries=0)
+    client.run(lambda _: outer(), 1)
+    assert admin.task(task_id)["status"] == "FAILED"

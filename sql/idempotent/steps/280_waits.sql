@@ -13,19 +13,29 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
 $$;
 
+-- The first running step of the current attempt whose result would be lost without the lease. The
+-- gateway finishes the calls of tool servers, which have their hold from the start, without one.
+create or replace function devart_private.running_step(p_task_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select s.key
+        from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = p_task_id and s.status = 'RUNNING' and s.hold_id is null
+        order by s.started_at limit 1);
+end
+$$;
+
 -- Refuses to let a task go, which the caller has locked, while a step of this attempt runs: what
 -- that gives, and was perhaps paid for, could not be kept any more. Errors: 55000.
 create or replace function devart_private.refuse_running_step(p_task_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_key text;
+    v_key text := devart_private.running_step(p_task_id);
 begin
-    select s.key into v_key
-    from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
-    where t.id = p_task_id and s.status = 'RUNNING'
-    order by s.started_at limit 1;
-    if found then
+    if v_key is not null then
         perform devart_private.refuse_argument(
             'lease_token',
             format('The task cannot wait while step %s is still running. Finish the step first.',

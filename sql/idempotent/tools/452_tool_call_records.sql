@@ -61,20 +61,21 @@ begin
 end
 $$;
 
--- Writes the step of a call whose task is locked.
+-- Writes the step of a call whose task is locked. Only a call with a hold has an id by now.
 create or replace function devart_private.write_tool_step(
     p_call devart.tool_calls, p_status devart.step_status
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart.task_steps as s (task_id, key, effect, status, attempt, finished_at)
+    insert into devart.task_steps as s (task_id, key, effect, status, attempt, hold_id, finished_at)
     values (p_call.task_id, devart_private.tool_step_key(p_call), p_call.effect, p_status,
-            p_call.attempt, case when p_status <> 'RUNNING' then clock_timestamp() end)
+            p_call.attempt, p_call.id, case when p_status <> 'RUNNING' then clock_timestamp() end)
     on conflict (task_id, key) do update
         set effect = excluded.effect, status = excluded.status, attempt = excluded.attempt,
             tries = least(s.tries, 999999999) + 1, started_at = excluded.started_at,
-            finished_at = excluded.finished_at, trust = 'internal', repository = null;
+            hold_id = excluded.hold_id, finished_at = excluded.finished_at,
+            trust = 'internal', repository = null;
 end
 $$;
 

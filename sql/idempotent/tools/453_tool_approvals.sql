@@ -117,10 +117,7 @@ declare
         where t.id = p_call.task_id);
     v_request devart.approvals;
 begin
-    if exists (
-        select from devart.task_steps s
-        where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
-    ) then
+    if devart_private.running_step(p_call.task_id) is not null then
         return '{"verdict": "busy"}';
     end if;
     p_call.id := devart.uuid_v7();

@@ -27,6 +27,20 @@ set search_path = pg_catalog, pg_temp as $$
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
 $$;
 
+-- A server is read again whenever the model is asked again, since the data may have been fixed.
+create or replace function devart_private.is_stale_read(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.server is not null and p_run.effect = 'pure' and (
+        not devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        or p_run.retry_count < p_call.retry_count and p_run.attempt
+            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count));
+end
+$$;
+
 -- The result that a user gave to confirm_step, in MCP's format for a tool server.
 create or replace function devart_private.confirmed_result(p_server text, p_result jsonb)
 returns text language sql stable
@@ -68,7 +82,8 @@ begin
         end if;
         update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
     end if;
-    if v_run.id is null or not p_replays and v_run.attempt < p_call.attempt
+    if v_run.id is null or devart_private.is_stale_read(p_call, v_run)
+       or not p_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
        and v_run.approval_id is null and not p_needs_approval then
         return devart_private.authorize_tool_call(p_call, p_needs_approval);
     end if;

@@ -10,8 +10,7 @@ begin
     update devart.task_steps s
     set status = case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end
             ::devart.step_status,
-        error = p_call.error, finished_at = p_call.finished_at, hold_id = p_call.id,
-        cost_usd = p_call.cost_usd
+        error = p_call.error, finished_at = p_call.finished_at, cost_usd = p_call.cost_usd
     where s.task_id = p_call.task_id and s.key = v_key and s.status in ('RUNNING', 'FAILED')
       and s.started_at <= p_call.created_at;
 end

@@ -917,7 +917,10 @@ pub const MAY: &[(&str, &str)] = &[
     ("read: select from devart.model_health", "-+++----++-"),
     ("read: select from devart.gateways", "-+++++--++-"),
     ("select devart.test_model('{service}')", "---+-----+-"),
-    ("select count(*) from devart.update_model_prices()", "---+-----+-"),
+    (
+        "select count(*) from devart.update_model_prices()",
+        "---+-----+-",
+    ),
     ("select devart.add_model('gpt-4o')", "---+-----+-"),
     ("select devart.remove_model('{service}')", "---+-----+-"),
     (

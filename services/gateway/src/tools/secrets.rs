@@ -25,12 +25,15 @@ pub struct Secrets(Vec<String>);
 
 impl Secrets {
     pub fn add(&mut self, value: &str) {
-        // Without a scheme such as "Bearer".
-        let value = value.trim().rsplit(' ').next().unwrap_or_default();
-        if value.len() >= SHORTEST && !std::path::Path::new(value).exists() {
-            self.0.push(value.to_owned());
-            self.0.sort_by_key(|it| Reverse(it.len()));
+        let whole = value.trim();
+        // Also without a scheme such as "Bearer".
+        let token = whole.split_once(' ').map(|(_, token)| token);
+        for value in token.into_iter().chain([whole]) {
+            if value.len() >= SHORTEST && !std::path::Path::new(whole).exists() {
+                self.0.push(value.to_owned());
+            }
         }
+        self.0.sort_by_key(|it| Reverse(it.len()));
     }
 
     /// Adds the value if its name suggests a credential, and the credentials in a URL.
@@ -65,5 +68,17 @@ impl Secrets {
     fn replace(&self, text: String) -> String {
         let replace = |text: String, secret: &String| text.replace(secret, "[redacted]");
         self.0.iter().fold(text, replace)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_credential_with_spaces_is_removed_whole() {
+        let mut secrets = Secrets::default();
+        secrets.add("abcd efgh ijkl mnop");
+        assert_eq!(secrets.redact("<abcd efgh ijkl mnop>"), "<[redacted]>");
     }
 }

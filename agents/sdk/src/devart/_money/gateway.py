@@ -76,7 +76,7 @@ class Gateway(Calls):
 
         ::
 
-            async with MCPServerStreamableHttp(sdk.mcp_server("git")) as server: ...
+            MCPServerStreamableHttp(sdk.mcp_server("git"), client_session_timeout_seconds=120)
 
         `auth` is an `Auth` of httpx and httpx2. A client can connect outside a task, but it lists
         and calls tools only in one.

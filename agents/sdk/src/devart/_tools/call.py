@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import hashlib
 import inspect
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
@@ -71,7 +71,9 @@ class ToolCall:
     def run(self, function: Callable[[], Any]) -> Any:
         """Run or replay a plain function."""
         self._work.enter()
-        if not when_idle(self._task, self._begin):
+        with self._busy_ends_attempt():
+            must_run = when_idle(self._task, self._begin)
+        if not must_run:
             return self._replay()
         try:
             result = function()
@@ -87,7 +89,10 @@ class ToolCall:
         """Run or replay an async function."""
         in_thread = self._client._in_thread
         self._work.enter()
-        if not await when_idle_async(self._task, partial(in_thread, self._begin, self._cancel)):
+        with self._busy_ends_attempt():
+            begin = partial(in_thread, self._begin, self._cancel)
+            must_run = await when_idle_async(self._task, begin)
+        if not must_run:
             return self._replay()
         try:
             result = await function()
@@ -97,6 +102,15 @@ class ToolCall:
             await in_thread(partial(self._fail, error))
             raise
         return await in_thread(partial(self._succeed, result))
+
+    @contextlib.contextmanager
+    def _busy_ends_attempt(self) -> Iterator[None]:
+        """Keep a framework from completing the task without a call that could not ask."""
+        try:
+            yield
+        except Busy as error:
+            self._task.attempt_state.interruption = error
+            raise
 
     def _begin(self) -> bool:
         """Return whether the function must run."""

@@ -52,7 +52,7 @@ class Values:
         for name, parameter in self._signature.parameters.items():
             if name in named and _is_context(parameter, named[name]):
                 del named[name]
-        return self._text(named, "arguments", sort_keys=True)
+        return self._text(_as_given(named), "arguments", sort_keys=True)
 
     def write(self, result: object) -> str:
         """Return the text of a result."""
@@ -61,8 +61,11 @@ class Values:
     def read(self, text: str) -> Any:
         """Return a result as the annotated type if it fits, and otherwise as plain JSON."""
         if self._result_adapter is not None:
-            with contextlib.suppress(ValueError):
-                return self._result_adapter.validate_json(text)
+            with contextlib.suppress(TypeError, ValueError):
+                result = self._result_adapter.validate_json(text)
+                # A base class would drop the fields of a subclass.
+                if json.loads(self.write(result)) == json.loads(text):
+                    return result
         return json.loads(text)
 
     @functools.cached_property
@@ -89,6 +92,17 @@ class Values:
         if (size := len(text.encode())) > _MAX_BYTES:
             raise ValueError(f"{name} must be at most 1 MiB as JSON, not {size} bytes")
         return text
+
+
+def _as_given(value: Any) -> Any:
+    """Leave out the defaults of Pydantic models, which can differ in each attempt."""
+    if isinstance(value, dict):
+        return {name: _as_given(member) for name, member in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_as_given(item) for item in value]
+    if hasattr(type(value), "model_fields_set"):
+        return value.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    return value
 
 
 def _adapter(annotation: Any) -> Any:
