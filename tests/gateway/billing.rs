@@ -37,6 +37,7 @@ async fn each_providers_form_of_usage_is_charged_as_billed() -> Result<()> {
         (json!({"cached_tokens": 90_000}), "0.021"),
         (json!({"num_cached_tokens": 90_000}), "0.021"),
         (json!({"total_tokens": 101_000}), "0.104"),
+        (json!({"cost": {"total_cost": 0.0059}}), "0.0059"),
         (json!({"cost": 0.0209}), "0.0209"),
         (
             json!({"cost": 0.01, "is_byok": true, "cost_details": {"upstream_inference_cost": 0.2}}),
@@ -59,6 +60,13 @@ async fn each_providers_form_of_usage_is_charged_as_billed() -> Result<()> {
         json!({"type": "message_delta", "usage": {"input_tokens": 0, "output_tokens": 500}}),
         json!({"type": "message_stop"}),
     ]);
+    let split =
+        json!({"input_tokens": 10_000, "cache_read_input_tokens": 90_000, "output_tokens": 500});
+    let split = events(&[
+        json!({"type": "message_start", "message": {"usage": {"input_tokens": 100_000}}}),
+        json!({"type": "message_delta", "usage": split}),
+        json!({"type": "message_stop"}),
+    ]);
     let groq =
         events(&[json!({"choices": [{"finish_reason": "stop"}], "x_groq": {"usage": tokens}})]);
     let actions = [
@@ -74,6 +82,7 @@ async fn each_providers_form_of_usage_is_charged_as_billed() -> Result<()> {
     let embedded = json!({"usage": {"total_tokens": 100_000}});
     for (route, members, response, expected) in [
         (MESSAGES, json!({"stream": true}), falling, "0.102"),
+        (MESSAGES, json!({"stream": true}), split, "0.021"),
         (CHAT, json!({"stream": true}), groq, "0.102"),
         (RESPONSES, json!({}), searched.to_string(), "0.011"),
         (
@@ -187,7 +196,6 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
     assert!(!doctor(&db).await?.contains("update-prices"));
     let entry = json!({
         "provider": "openai", "model": "gpt-4o", "input_price": 2, "output_price": 8,
-        "as_of": "2026-12-27",
     });
     let file = std::env::temp_dir().join(format!("devart-catalog-{}.json", Uuid::now_v7()));
     std::fs::write(&file, json!([entry]).to_string())?;
@@ -205,6 +213,14 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
         assert!(devart(&admin, "model list").await?.contains(prices));
     }
     std::fs::remove_file(file)?;
+    let models = admin
+        .get("/api/model-catalog?search=gpt-4o")
+        .await?
+        .expect(200);
+    assert_eq!(
+        amount(&models["items"][0], "cached_input_price"),
+        usd("1.25")
+    );
     let upgrade = "update devart.model_catalog set input_price = 1 where model = 'gpt-4o'";
     sqlx::query(upgrade).execute(&db.owner).await?;
     assert!(doctor(&db).await?.contains("the prices of gpt-4o differ"));
@@ -215,6 +231,7 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
     );
     for wrong in [
         json!({"input_price": -1}),
+        json!({"as_of": "2020-01-01"}),
         json!({"output_price": null}),
         json!({"inptu_price": 1}),
         json!({"service_tiers": {"flex": [1]}}),

@@ -161,14 +161,15 @@ pub fn known_tiers(values: [&Value; 3]) -> Vec<&'static str> {
         .collect()
 }
 
-/// The cost that a provider states in its usage, as OpenRouter and xAI do.
+/// The cost that a provider states in its usage, as OpenRouter, Perplexity and xAI do.
 pub fn billed_usd(usage: &Value) -> Option<Decimal> {
     let amount = |value: &Value| {
         let amount = value.as_f64().filter(|it| (0.0..1e15).contains(it))?;
         format!("{amount:.12}").parse::<Decimal>().ok()
     };
     let ticks = || Some(amount(&usage["cost_in_usd_ticks"])? * Decimal::new(1, 10));
-    let mut usd = amount(&usage["cost"]).or_else(ticks)?;
+    let cost = &usage["cost"];
+    let mut usd = amount(cost.get("total_cost").unwrap_or(cost)).or_else(ticks)?;
     if usage["is_byok"] == true {
         // With the user's own key, `cost` is only OpenRouter's fee.
         usd += amount(&usage["cost_details"]["upstream_inference_cost"])?;

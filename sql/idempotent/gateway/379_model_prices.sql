@@ -7,7 +7,9 @@ returns devart.model_catalog language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select c from devart.model_catalog c
     where c.model in (
-            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
+            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+            regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
       and (c.provider = p_provider
            or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
     order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
@@ -156,8 +158,18 @@ begin
             where (to_jsonb(c) || jsonb_build_object('as_of', e.entry -> 'as_of'))
                 is distinct from e.entry
         loop
-            v_entry := jsonb_populate_record(null::devart.model_catalog, v_json);
-            v_entry.as_of := least(v_entry.as_of, current_date);
+            v_json := v_json || jsonb_build_object(
+                'provider', replace(lower(btrim(v_json ->> 'provider')), '-', '_'),
+                'model', btrim(v_json ->> 'model'));
+            select c.* into v_entry from devart.model_catalog c
+            where c.provider = v_json ->> 'provider' and c.model = v_json ->> 'model';
+            if (v_json ->> 'as_of')::date < v_entry.as_of then
+                raise exception 'it is older than the current entry, of %', v_entry.as_of
+                    using errcode = '22023';
+            end if;
+            -- Omitted columns keep their values.
+            v_entry := jsonb_populate_record(v_entry, v_json);
+            v_entry.as_of := least((v_json ->> 'as_of')::date, current_date);
             perform devart_private.check_length('provider', v_entry.provider, 64);
             perform devart_private.check_length('model', v_entry.model, 200);
             perform devart_private.check_price(l.usd, l.above_units, l.usd_above)

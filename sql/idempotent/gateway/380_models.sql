@@ -128,6 +128,12 @@ begin
     if v_changes ->> 'substitute_service_id' = (
         select s.id::text from devart.service_registry s where s.name = add_model.name) then
         perform devart_private.refuse_argument('fallback', 'must be another model');
+    elsif strpos(add_model.name, '*') = 0 and exists (
+        select from devart.models m
+        where m.id = (v_changes ->> 'substitute_service_id')::uuid and strpos(m.upstream, '*') > 0
+          and not devart_private.matches_model_pattern(add_model.name, m.upstream)) then
+        perform devart_private.refuse_argument(
+            'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
     insert into devart.service_registry (name) values (add_model.name)

@@ -135,7 +135,8 @@ begin
         insert into devart.model_health as h (id, is_working, last_error, last_error_at)
         values (
             p_call.service_id,
-            case when p_call.status_code in (400, 413, 422) and p_call.agent_id is not null
+            case when p_call.agent_id is not null and (p_call.status_code in (400, 413, 422)
+                or p_call.status_code in (404, 429) and strpos(p_call.model_used, '*') > 0)
                 then null else false end,
             left(p_call.error, 1000), now())
         on conflict (id) do update

@@ -122,7 +122,8 @@ begin
     if v_settled ? 'unpriced' then
         perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
     end if;
-    if p_result ->> 'defer_seconds' is not null then
+    -- Rate limits are per model, so one of them does not defer a whole pattern.
+    if p_result ->> 'defer_seconds' is not null and strpos(v_call.model_used, '*') = 0 then
         perform devart_private.defer_model(
             v_call.service_id, (p_result ->> 'defer_seconds')::float8);
     end if;

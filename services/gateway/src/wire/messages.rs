@@ -46,7 +46,13 @@ impl Assembler for Message {
                 merge(self.blocks.entry(index).or_default(), delta);
             }
             "message_delta" => {
-                raise(&mut self.usage, take_object(&mut event, "usage"));
+                let usage = take_object(&mut event, "usage");
+                // Some providers say only now which part of the input was cached.
+                let has_input = usage.get("input_tokens").is_some_and(Value::is_u64);
+                if has_input && total_input(&usage) >= total_input(&self.usage) {
+                    self.usage.remove("input_tokens");
+                }
+                raise(&mut self.usage, usage);
                 overwrite(&mut self.head, take_object(&mut event, "delta"));
                 overwrite(&mut self.head, event);
             }
@@ -69,6 +75,18 @@ impl Assembler for Message {
         self.head.insert("usage".to_owned(), self.usage.into());
         with_raw(self.head, "content", &content)
     }
+}
+
+fn total_input(usage: &Object) -> u64 {
+    let names = [
+        "input_tokens",
+        "cache_read_input_tokens",
+        "cache_creation_input_tokens",
+    ];
+    let counts = names
+        .into_iter()
+        .filter_map(|name| usage.get(name)?.as_u64());
+    counts.fold(0, u64::saturating_add)
 }
 
 /// The object as JSON, with a member whose value is JSON already.

@@ -83,8 +83,9 @@ async fn update_prices(
     if let Some(file) = file {
         let name = file.display();
         let text = std::fs::read(file).with_context(|| format!("could not read {name}"))?;
-        let entries: Vec<Value> = serde_json::from_slice(&text)
-            .with_context(|| format!("{name} is not a JSON array of catalog entries"))?;
+        let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&text);
+        let entries: Vec<Value> = serde_json::from_slice(text)
+            .with_context(|| format!("{name} is not a UTF-8 JSON array of catalog entries"))?;
         body["catalog"] = entries.into();
     }
     let mut response = remote.post("/api/model-prices", &body).await?;
