@@ -1,6 +1,8 @@
 # Each target is a line or two that can be run by hand. CARGO_TARGET_DIR is shared by all clones of one user.
 export CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/devart/target
 DEVART = $(CARGO_TARGET_DIR)/release/devart
+# Without cached bytecode, each Python test would compile its libraries again.
+unexport PYTHONDONTWRITEBYTECODE
 # Most tests wait most of the time: for leases, for servers, for each other.
 export RUST_TEST_THREADS ?= $(shell nproc | awk '{ print $$1 < 4 ? 4 : $$1 }')
 # The tests of `make test-slow` and `make test-real`, as filters on names.

@@ -56,7 +56,11 @@ async fn aider_takes_its_task_as_text_and_fails_when_the_model_does() -> Result<
         world.log(id).await?
     );
     assert!(!work.join("ran").exists());
-    assert_eq!(world.provider.served().calls, 1);
+    assert_eq!(
+        world.provider.served().calls,
+        2,
+        "the edit and its commit message"
+    );
 
     let id = world
         .create(json!({"title": "mock:status=400", "max_retries": 0}))

@@ -7,7 +7,7 @@ import { sleep } from "./runtime.js";
 // Ends a deadlock that cannot be detected, such as a step that awaits a wait started outside it.
 const TIMEOUT_SECONDS = 900;
 
-/** The API reports running calls, which may be on a tool server. */
+/** The API reports that other steps or tool calls are running. */
 export class Busy extends StepRefused {}
 
 /** The steps and tool calls of one attempt that are starting or running. */

@@ -42,10 +42,15 @@ export function callTool(
   const occurrence = (lease.occurrences.get(key) ?? 0) + 1;
   lease.occurrences.set(key, occurrence);
   const request = { ...call, arguments: text, occurrence };
-  return lease.parallel.run(
+  const result = lease.parallel.run(
     () => begin(lease, request),
     (permit) => (permit.verdict === "run" ? execute(lease, call, permit, work) : replay(permit)),
   );
+  return result.catch((error: unknown) => {
+    // A framework would hand this to the model and complete the task without the call.
+    if (error instanceof Busy) lease.interruption = error;
+    throw error;
+  });
 }
 
 async function begin(lease: Lease, call: Call): Promise<Permit> {

@@ -21,7 +21,7 @@ _TIMEOUT_SECONDS = 900.0
 
 
 class Busy(StepRefused):
-    """The API reports running calls, which may be on a tool server."""
+    """The API reports that other steps or tool calls are running."""
 
 
 def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
