@@ -1,6 +1,6 @@
 //! The model gateway as a part of an installation, with the mock provider and its model.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use sqlx::PgConnection;
 
 pub use devart_deployment::gateway::{BIND, DATABASE_URL, PART, PROGRAM, ROLE, URL};
@@ -25,6 +25,31 @@ pub fn is_of_provider(setting: &str) -> bool {
         || ["ANTHROPIC_API_KEY", "ANTHROPIC_BASE_URL"].contains(&setting)
 }
 
+/// Refuses a provider's setting with which the gateway would not start, while it still runs.
+pub fn check_provider(setting: &str, value: &str) -> Result<()> {
+    let value = value.trim().to_lowercase();
+    if !is_of_provider(setting) || value.is_empty() {
+        return Ok(());
+    }
+    let (is_valid, problem) = match setting.rsplit('_').next() {
+        Some("URL") => (
+            value.starts_with("http://") || value.starts_with("https://"),
+            "must be a URL such as http://localhost:11434/v1",
+        ),
+        Some("KIND") => (
+            value == "openai" || value == "anthropic",
+            "must be openai or anthropic",
+        ),
+        Some("KEY") => (
+            value.bytes().all(|byte| byte.is_ascii_graphic()),
+            "has a space or a character that is not ASCII",
+        ),
+        _ => (false, "is unknown: it must end in _URL, _KEY or _KIND"),
+    };
+    ensure!(is_valid, "{setting} {problem}");
+    Ok(())
+}
+
 /// Adds the mock model, once: a user who removes it does not get it back.
 pub async fn add_mock_model(connection: &mut PgConnection) -> Result<()> {
     sqlx::query(
@@ -39,4 +64,17 @@ pub async fn add_mock_model(connection: &mut PgConnection) -> Result<()> {
     .await
     .context("adding the mock model")?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mistyped_provider_setting_is_refused() {
+        for (end, value) in [("URL", "localhost:1"), ("KIND", "x"), ("TOKEN", "x")] {
+            assert!(check_provider(&format!("GATEWAY_PROVIDER_A_{end}"), value).is_err());
+        }
+        assert!(check_provider("GATEWAY_PROVIDER_A_URL", "http://localhost:1").is_ok());
+    }
 }

@@ -131,8 +131,11 @@ $$;
 select devart.set_tool_rule('server/tool' || n, 'ask') from generate_series(1, 30) n;
 insert into devart.tool_servers select id, name from devart.service_registry;
 insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
-select devart.begin_tool_call(t.id, devart_private.unseal_lease_token(t.lease_token), 'begun')
-from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.key = 'saved'
+-- Finished, since no task can wait while a call runs.
+select devart.finish_tool_call(t.id, l.token, c.call_id)
+from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.key = 'saved',
+    devart_private.unseal_lease_token(t.lease_token) l (token),
+    devart.begin_tool_call(t.id, l.token, 'finished') c
 where t.status = 'IN_PROGRESS';
 select devart_private.park_task((devart.create_task('over budget')).id, null,
     jsonb_build_object('service_id', s.id, 'scope_id', s.id, 'needed_usd', 0.001), false)

@@ -43,6 +43,9 @@ impl Servers {
     /// and ports. That one restarts only the services whose settings changed.
     pub fn start(layout: &Layout, changed: bool, foreground: bool) -> Result<Self> {
         let chosen = crate::secrets::chosen(layout)?;
+        for (setting, value) in &chosen {
+            crate::gateway::check_provider(setting, value)?;
+        }
         let recorded = env_file::read(&layout.env_file())?;
         let secrets = Secrets::settle(&chosen, &recorded);
         let running = supervisor::running(layout)?.is_some();
