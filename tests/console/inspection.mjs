@@ -1,5 +1,6 @@
 // Accessibility checks and screenshots.
 
+/* global axe */
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { ROOT } from "./surroundings.mjs";

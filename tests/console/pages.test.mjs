@@ -1,7 +1,6 @@
 // Every page and each of its tabs, with two weeks of work in them, in both themes: what axe says of
 // it, where it loads from, and how it looks, which people find in .devart/screenshots.
 
-/* global axe */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";

@@ -3,6 +3,7 @@
 Usage: smollm2.py FILE. Needs gguf, huggingface_hub, numpy and safetensors.
 """
 
+# mypy: disable-error-code="import-not-found"
 from __future__ import annotations
 
 import json

@@ -10,6 +10,7 @@ import threading
 import time
 import uuid
 from pathlib import Path
+from typing import Any
 
 FOLDER = Path(sys.argv[1])
 OUTPUT = threading.Lock()
@@ -19,7 +20,7 @@ TOOLS = [
 ]
 
 
-def call(name, arguments):
+def call(name: str, arguments: dict[str, Any]) -> dict[str, Any]:
     """Return a result that differs each time, or misbehave as the arguments ask."""
     with (FOLDER / "calls").open("a") as calls:
         calls.write(json.dumps([name, arguments]) + "\n")
@@ -35,11 +36,11 @@ def call(name, arguments):
     return {"content": [content], "isError": "fail" in arguments}
 
 
-def respond(request):
+def respond(request: dict[str, Any]) -> None:
     """Write the response to one request."""
     params = request.get("params", {})
     if request["method"] == "initialize":
-        result = {
+        result: dict[str, Any] = {
             "protocolVersion": "2025-06-18",
             "capabilities": {"tools": {}},
             "serverInfo": {"name": "mail", "version": "1"},

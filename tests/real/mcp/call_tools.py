@@ -4,13 +4,14 @@ import asyncio
 import json
 import os
 import sys
+from typing import Any
 
 import httpx2
 from mcp import Client
 from mcp.client.streamable_http import streamable_http_client
 
 
-async def call(server, tool, arguments):
+async def call(server: str, tool: str, arguments: dict[str, Any]) -> dict[str, Any]:
     """List the server's tools, and call one."""
     headers, mode = {"Authorization": f"Bearer {os.environ['KEY']}"}, os.environ["MODE"]
     url = f"{os.environ['GATEWAY_URL']}/mcp/{server}"

@@ -8,7 +8,7 @@ from mcp import Client
 from mcp.client.streamable_http import streamable_http_client
 
 
-async def check(mode, revision):
+async def check(mode: str, revision: str) -> None:
     """Connect in this mode, expect this revision, and use the tools of a task."""
     headers = {"Authorization": f"Bearer {os.environ['DEVART_TASK_TOKEN']}"}
     async with httpx2.AsyncClient(headers=headers, trust_env=False) as http:
@@ -25,6 +25,7 @@ async def check(mode, revision):
             assert "budgets" in budget.structured_content, budget
             refused = await client.call_tool("get_task", {"task_id": "none"})
             assert refused.is_error, refused
+            assert refused.content[0].type == "text", refused
             assert "UUID" in refused.content[0].text, refused
 
 
