@@ -1,5 +1,6 @@
 // A `fetch` for model and MCP clients that adds the current task's gateway key to each request.
 import { currentContext } from "./context.js";
+import { TaskWaits } from "./errors.js";
 import type { Lease } from "./lease.js";
 
 interface Options {
@@ -18,6 +19,7 @@ export function gatewayFetch({ root, fetch: send, lease, handshakeKey }: Options
     const url = new URL(input instanceof Request ? input.url : input);
     if (url.origin !== new URL(root).origin) return refusal(`${url.origin} is not the gateway`);
     const found = lease ?? currentContext()?.lease;
+    if (found?.signal.reason instanceof TaskWaits) return refusal("the task is waiting");
     if (found?.interruption) return refusal(`the attempt has ended: ${found.interruption.message}`);
     const key = found
       ? (found.gatewayKey ?? (await found.gateway()).api_key)

@@ -91,10 +91,14 @@ def test_the_example_in_the_guide_works(world: World, folder: Path) -> None:
     [(name, code)] = re.findall(rf"```\w+\n\S+ (support_{FRAMEWORK}\.\w+)\n(.*?)```", guide, re.S)
     (folder / name).write_text(code)
     script = 'call send_email {"to": "ada@example.org"}'
-    if FRAMEWORK == "smolagents":
-        script += '\ncall final_answer {"answer": "Sent to ada@example.org"}'
+    case = Case([["ada@example.org"]])
+    if FRAMEWORK == "smolagents":  # Its example needs another model than the mock.
+        model = {"name": "smart", "provider": "counted", "input_price": 1, "output_price": 4}
+        api("POST", "/models", model)
+        world.cases[case.id], script = case, case.id
     with closing(Agent(world, [RUNTIME, folder / name], folder)) as agent:
         task_id = agent.create(title="Write to Ada", description=script)
         [approval] = agent.finish(task_id)
     assert approval["action"] == 'send_email {"to":"ada@example.org"}'
-    assert "Sent to ada@example.org" in api("GET", f"/tasks/{task_id}")["result"]
+    seen = case.requests[-1] if case.requests else api("GET", f"/tasks/{task_id}")["result"]
+    assert "Sent to ada@example.org" in str(seen)

@@ -37,6 +37,8 @@ class Case:
 
     def call(self, label: str) -> Call:
         """Return the tool and the arguments that a label stands for."""
+        if "@" in label:
+            return "send_email", {"to": label}
         if label == "time":
             return "get_current_time", {"timezone": "UTC"}
         tool = {"email": "send_email", "refund": "refund", "post": "post"}.get(label, "look_up")
@@ -52,6 +54,8 @@ class Case:
         """Count a model call and return the assistant's message."""
         self.requests.append(request)
         turn = sum(message["role"] == "assistant" for message in request["messages"])
+        # smolagents keeps only the error of a turn whose tool raised.
+        turn += json.dumps(request["messages"]).count("Now let's retry")
         offered = {tool["function"]["name"] for tool in request["tools"]}
         if turn < len(self.turns):
             calls = [self.call(label) for label in self.turns[turn]]

@@ -43,19 +43,16 @@ class CurrentHeaders(Mapping[str, str]):
         self._find = find
 
     def __getitem__(self, name: str) -> str:
-        if name not in list(self):
+        if name != "X-Api-Key":
             raise KeyError(name)
-        return self._find()
+        # Some clients read their headers at construction, when there is no task yet.
+        return "no-task" if task_in_hand() is None else self._find()
 
     def __iter__(self) -> Iterator[str]:
-        return iter(["X-Api-Key"] * len(self))
+        return iter(["X-Api-Key"])
 
     def __len__(self) -> int:
-        return 0 if task_in_hand() is None else 1
-
-    def __bool__(self) -> bool:
-        # Clients would drop it at construction, when there is no task yet.
-        return True
+        return 1
 
 
 def bearer_auth(

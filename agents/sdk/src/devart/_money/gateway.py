@@ -46,8 +46,8 @@ class Gateway(Calls):
         without using a retry, then runs again.
 
         Create the client once, outside the handler: it finds the current task at each request.
-        The arguments then include `default_headers`. `DEVART_GATEWAY_URL` overrides the address
-        that the API reports.
+        `api_key` is then a function, and `default_headers` is set too. `DEVART_GATEWAY_URL`
+        overrides the address that the API reports.
 
         Args:
             task: binds the client to this attempt of one task, for threads that have no current
@@ -68,6 +68,8 @@ class Gateway(Calls):
         key.lookup = lambda: self._key(task_in_hand() or creator, "gateway(task=task)")
         options: dict[str, Any] = {"base_url": f"{url}/v1", "api_key": key}
         if creator is None:
+            # LangChain takes any string for a fixed key, even a callable one.
+            options["api_key"] = key.__call__
             options["default_headers"] = CurrentHeaders(key.lookup)
         return cast(GatewayOptions, options)
 
