@@ -12290,19 +12290,29 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
 $$;
 
+-- The first running step of the current attempt whose result would be lost without the lease. The
+-- gateway finishes the calls of tool servers, which have their hold from the start, without one.
+create or replace function devart_private.running_step(p_task_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select s.key
+        from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = p_task_id and s.status = 'RUNNING' and s.hold_id is null
+        order by s.started_at limit 1);
+end
+$$;
+
 -- Refuses to let a task go, which the caller has locked, while a step of this attempt runs: what
 -- that gives, and was perhaps paid for, could not be kept any more. Errors: 55000.
 create or replace function devart_private.refuse_running_step(p_task_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_key text;
+    v_key text := devart_private.running_step(p_task_id);
 begin
-    select s.key into v_key
-    from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
-    where t.id = p_task_id and s.status = 'RUNNING'
-    order by s.started_at limit 1;
-    if found then
+    if v_key is not null then
         perform devart_private.refuse_argument(
             'lease_token',
             format('The task cannot wait while step %s is still running. Finish the step first.',
@@ -17282,7 +17292,9 @@ returns devart.model_catalog language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select c from devart.model_catalog c
     where c.model in (
-            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''))
+            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+            regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
       and (c.provider = p_provider
            or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
     order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
@@ -17300,7 +17312,7 @@ $$;
 
 -- The entries that catalog_entry can return for the names that match a pattern.
 create or replace function devart_private.catalog_matches(p_provider text, p_pattern text)
-returns setof devart.model_catalog language sql stable
+returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
     where (c.provider = p_provider
@@ -17334,7 +17346,7 @@ create or replace function devart_private.listed_prices(p_entry devart.model_cat
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language sql immutable
+language sql immutable rows 6
 set search_path = pg_catalog, pg_temp as $$
     select u.place, u.unit, round(u.listed * 1e-6, 12),
         case when u.tier > u.listed then p_entry.tier_tokens end,
@@ -17350,7 +17362,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 create or replace function devart_private.current_prices(p_service_id uuid)
-returns setof devart.service_prices language sql
+returns setof devart.service_prices language sql rows 6
 set search_path = pg_catalog, pg_temp as $$
     select p.* from devart.service_prices p
     where p.service_id = p_service_id and p.effective_from <= clock_timestamp()
@@ -17395,7 +17407,7 @@ returns table (
     usd_above numeric, quoted_per numeric, is_override boolean
 )
 language sql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
     select m.id, s.name::text, l.unit, p.usd_per_unit, l.usd, l.above_units, l.usd_above,
         l.quoted_per,
         p.usd_per_unit is distinct from (m.catalog_prices ->> l.unit)::numeric or exists (
@@ -17411,7 +17423,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by m.id, l.place
 $$;
 
--- Adds entries to the catalog, or replaces them. Errors: 22023.
+-- Adds entries to the catalog, or replaces them. Most are unchanged, and are skipped.
+-- Errors: 22023.
 create or replace function devart_private.load_model_catalog(p_entries jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -17423,9 +17436,25 @@ begin
         perform devart_private.refuse_argument('catalog', 'must be an array of catalog entries');
     end if;
     begin
-        for v_json in select jsonb_array_elements(p_entries) loop
-            v_entry := jsonb_populate_record(null::devart.model_catalog, v_json);
-            v_entry.as_of := least(v_entry.as_of, current_date);
+        for v_json in
+            select e.entry from jsonb_array_elements(p_entries) as e (entry)
+            left join devart.model_catalog c
+                on c.provider = e.entry ->> 'provider' and c.model = e.entry ->> 'model'
+            where (to_jsonb(c) || jsonb_build_object('as_of', e.entry -> 'as_of'))
+                is distinct from e.entry
+        loop
+            v_json := v_json || jsonb_build_object(
+                'provider', replace(lower(btrim(v_json ->> 'provider')), '-', '_'),
+                'model', btrim(v_json ->> 'model'));
+            select c.* into v_entry from devart.model_catalog c
+            where c.provider = v_json ->> 'provider' and c.model = v_json ->> 'model';
+            if (v_json ->> 'as_of')::date < v_entry.as_of then
+                raise exception 'it is older than the current entry, of %', v_entry.as_of
+                    using errcode = '22023';
+            end if;
+            -- Omitted columns keep their values.
+            v_entry := jsonb_populate_record(v_entry, v_json);
+            v_entry.as_of := least((v_json ->> 'as_of')::date, current_date);
             perform devart_private.check_length('provider', v_entry.provider, 64);
             perform devart_private.check_length('model', v_entry.model, 200);
             perform devart_private.check_price(l.usd, l.above_units, l.usd_above)
@@ -17461,7 +17490,7 @@ create or replace function devart.update_model_prices(
 )
 returns table (model text, unit text, old_price numeric, new_price numeric, is_override boolean)
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_price record;
 begin
@@ -17627,6 +17656,12 @@ begin
     if v_changes ->> 'substitute_service_id' = (
         select s.id::text from devart.service_registry s where s.name = add_model.name) then
         perform devart_private.refuse_argument('fallback', 'must be another model');
+    elsif strpos(add_model.name, '*') = 0 and exists (
+        select from devart.models m
+        where m.id = (v_changes ->> 'substitute_service_id')::uuid and strpos(m.upstream, '*') > 0
+          and not devart_private.matches_model_pattern(add_model.name, m.upstream)) then
+        perform devart_private.refuse_argument(
+            'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
     insert into devart.service_registry (name) values (add_model.name)
@@ -19585,7 +19620,8 @@ begin
         insert into devart.model_health as h (id, is_working, last_error, last_error_at)
         values (
             p_call.service_id,
-            case when p_call.status_code in (400, 413, 422) and p_call.agent_id is not null
+            case when p_call.agent_id is not null and (p_call.status_code in (400, 413, 422)
+                or p_call.status_code in (404, 429) and strpos(p_call.model_used, '*') > 0)
                 then null else false end,
             left(p_call.error, 1000), now())
         on conflict (id) do update
@@ -20417,7 +20453,8 @@ begin
     if v_settled ? 'unpriced' then
         perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
     end if;
-    if p_result ->> 'defer_seconds' is not null then
+    -- Rate limits are per model, so one of them does not defer a whole pattern.
+    if p_result ->> 'defer_seconds' is not null and strpos(v_call.model_used, '*') = 0 then
         perform devart_private.defer_model(
             v_call.service_id, (p_result ->> 'defer_seconds')::float8);
     end if;
@@ -26053,6 +26090,8 @@ begin
     if found then
         v_next := devart_private.request_step_approval(s, v_asked.requested_by)
         from devart.task_steps s where s.task_id = p_task_id and s.key = v_asked.detail ->> 'step';
+        update devart.approvals a set detail = v_asked.detail || a.detail, summary = v_asked.summary
+        where a.id = v_next.id and v_asked.detail ? 'tool';
         update devart.task_waits w
         set approval_id = v_next.id, expires_at = v_next.expires_at + interval '1 hour'
         where w.task_id = p_task_id;
@@ -26647,20 +26686,21 @@ begin
 end
 $$;
 
--- Writes the step of a call whose task is locked.
+-- Writes the step of a call whose task is locked. Only a call with a hold has an id by now.
 create or replace function devart_private.write_tool_step(
     p_call devart.tool_calls, p_status devart.step_status
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart.task_steps as s (task_id, key, effect, status, attempt, finished_at)
+    insert into devart.task_steps as s (task_id, key, effect, status, attempt, hold_id, finished_at)
     values (p_call.task_id, devart_private.tool_step_key(p_call), p_call.effect, p_status,
-            p_call.attempt, case when p_status <> 'RUNNING' then clock_timestamp() end)
+            p_call.attempt, p_call.id, case when p_status <> 'RUNNING' then clock_timestamp() end)
     on conflict (task_id, key) do update
         set effect = excluded.effect, status = excluded.status, attempt = excluded.attempt,
             tries = least(s.tries, 999999999) + 1, started_at = excluded.started_at,
-            finished_at = excluded.finished_at, trust = 'internal', repository = null;
+            hold_id = excluded.hold_id, finished_at = excluded.finished_at,
+            trust = 'internal', repository = null;
 end
 $$;
 
@@ -26810,10 +26850,7 @@ declare
         where t.id = p_call.task_id);
     v_request devart.approvals;
 begin
-    if exists (
-        select from devart.task_steps s
-        where s.task_id = p_call.task_id and s.attempt = p_call.attempt and s.status = 'RUNNING'
-    ) then
+    if devart_private.running_step(p_call.task_id) is not null then
         return '{"verdict": "busy"}';
     end if;
     p_call.id := devart.uuid_v7();
@@ -26869,6 +26906,33 @@ set search_path = pg_catalog, pg_temp as $$
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
 $$;
 
+-- A server is read again whenever the model is asked again, since the data may have been fixed.
+create or replace function devart_private.is_stale_read(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.server is not null and p_run.effect = 'pure' and (
+        not devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        or p_run.retry_count < p_call.retry_count and p_run.attempt
+            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count));
+end
+$$;
+
+-- The result that a user gave to confirm_step, in MCP's format for a tool server.
+create or replace function devart_private.confirmed_result(p_server text, p_result jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_server is null then coalesce(p_result, 'null')
+        else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
+                'type', 'text',
+                'text', coalesce(p_result #>> '{}', 'A user confirmed that this call succeeded.'))))
+            || case when jsonb_typeof(p_result) = 'object'
+                then jsonb_build_object('structuredContent', p_result) else '{}' end
+        end::text
+$$;
+
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
@@ -26897,7 +26961,8 @@ begin
         end if;
         update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
     end if;
-    if v_run.id is null or not p_replays and v_run.attempt < p_call.attempt
+    if v_run.id is null or devart_private.is_stale_read(p_call, v_run)
+       or not p_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
        and v_run.approval_id is null and not p_needs_approval then
         return devart_private.authorize_tool_call(p_call, p_needs_approval);
     end if;
@@ -26905,13 +26970,8 @@ begin
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
         -- A user confirmed that it happened.
         update devart.tool_calls c
-        set outcome = 'succeeded', error = null, result = case
-            when c.server is null then coalesce(v_step.result::text, 'null')
-            else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
-                'type', 'text', 'text', coalesce(
-                    v_step.result #>> '{}', 'A user confirmed that this call succeeded.'))),
-                'structuredContent',
-                case jsonb_typeof(v_step.result) when 'object' then v_step.result end)::text end
+        set outcome = 'succeeded', error = null,
+            result = devart_private.confirmed_result(c.server, v_step.result)
         where c.id = v_run.id returning c.* into v_run;
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
@@ -27233,8 +27293,7 @@ begin
     update devart.task_steps s
     set status = case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end
             ::devart.step_status,
-        error = p_call.error, finished_at = p_call.finished_at, hold_id = p_call.id,
-        cost_usd = p_call.cost_usd
+        error = p_call.error, finished_at = p_call.finished_at, cost_usd = p_call.cost_usd
     where s.task_id = p_call.task_id and s.key = v_key and s.status in ('RUNNING', 'FAILED')
       and s.started_at <= p_call.created_at;
 end
