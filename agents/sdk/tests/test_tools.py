@@ -19,7 +19,7 @@ from anthropic import Anthropic
 from openai import OpenAI
 from pydantic import BaseModel, Field
 
-from devart import Client, StepRefused, Task, TaskStopped, ToolRejected
+from devart import Client, Task, TaskStopped, ToolRejected
 from devart.testing import Rehearsal
 
 Twice = Callable[[Callable[[], Any]], list[Any]]
@@ -271,11 +271,12 @@ def test_the_harness_approves_rejects_and_crashes() -> None:
     assert (harness.tool_calls, harness.attempts) == ([("send", {"to": "ada"})], 4)
 
 
-def test_an_approval_inside_a_step_is_refused(client: Client, twice: Twice) -> None:
+def test_an_approval_inside_a_step_is_refused(admin: Admin, agent: Agent, client: Client) -> None:
     tool = client.tool(len, approval=True)
-    refusal, _ = twice(lambda: client.step("outer")(lambda: tool("a")))
-    assert isinstance(refusal, StepRefused)
-    assert "outside of steps" in str(refusal)
+    task_id = admin.create_task(agent)
+    client.run(lambda _: client.step("outer")(lambda: tool("a")), 1)
+    assert admin.task(task_id)["status"] == "FAILED"
+    assert "outside of steps" in admin.task(task_id)["last_error"]
 
 
 class Email(BaseModel):
