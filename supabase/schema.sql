@@ -17449,8 +17449,8 @@ begin
             select c.* into v_entry from devart.model_catalog c
             where c.provider = v_json ->> 'provider' and c.model = v_json ->> 'model';
             if (v_json ->> 'as_of')::date < v_entry.as_of then
-                raise exception 'it is older than the current entry, of %', v_entry.as_of
-                    using errcode = '22023';
+                perform devart_private.refuse_argument(
+                    'as_of', format('is older than the current entry, of %s', v_entry.as_of));
             end if;
             -- Omitted columns keep their values.
             v_entry := jsonb_populate_record(v_entry, v_json);
@@ -17460,14 +17460,14 @@ begin
             perform devart_private.check_price(l.usd, l.above_units, l.usd_above)
             from devart_private.listed_prices(v_entry) l where l.usd is not null;
             if not to_jsonb(v_entry) ?& array(select jsonb_object_keys(v_json)) then
-                raise exception 'its members must be columns of devart.model_catalog'
-                    using errcode = '22023';
+                perform devart_private.refuse_argument(
+                    'catalog', 'Its members must be columns of devart.model_catalog.');
             elsif v_entry.max_output_tokens < 1 or not isfinite(v_entry.as_of) or exists (
                 select from jsonb_each(v_entry.service_tiers) t, generate_series(0, 2) n
                 where ((t.value -> n)::numeric between 0.01 and 100) is not true
             ) then
-                raise exception 'max_output_tokens, as_of or service_tiers is out of range'
-                    using errcode = '22023';
+                perform devart_private.refuse_argument(
+                    'catalog', 'Its max_output_tokens, as_of or service_tiers is out of range.');
             end if;
             delete from devart.model_catalog c
             where c.provider = v_entry.provider and c.model = v_entry.model;
