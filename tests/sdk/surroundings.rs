@@ -44,6 +44,8 @@ impl Surroundings {
         let db = Database::create().await?;
         // Each test spends all of a service's dollar, beside the agents of the others.
         db.set("max_held_percent", json!(100)).await?;
+        // One admin registers an agent with a capability of its own for each test.
+        db.set("max_lanes_per_caller", json!(1000)).await?;
         let token = async |role| {
             let person = db.person(role).await?;
             person.token().context("a person has a token")
