@@ -89,6 +89,7 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "after",
   "app_metadata",
   "before",
+  "catalog",
   "configuration",
   "default_value",
   "definition",
