@@ -18,22 +18,22 @@ begin
         select greatest(a.role, r.role)
         from devart_private.service_account_keys k
         join devart.service_accounts a on a.id = k.account_id
-        left join devart.user_roles r on r.user_id = k.issued_by
+        left join devart_private.role_in(a.project_id, k.issued_by) r (role) on true
         where k.account_id = p_account_id
           and k.key_id = current_setting('request.jwt.claims')::jsonb ->> 'service_key_id'
           and (k.issued_by is null or r.role is not null));
 end
 $$;
 
--- The app role of the person or service account that calls; null for agents and for people without
--- one. It says what may be read; what may be changed, may_write says.
+-- The role of the calling user or service account in the current project, or null if it has
+-- none. It says what may be read; what may be changed, may_write says.
 create or replace function devart.get_my_role()
 returns devart.app_role language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_same_by_now('select devart.get_my_role()::text');
     return coalesce(
-        (select r.role from devart.user_roles r where r.user_id = devart.my_user_id()),
+        devart_private.role_in(devart.current_project(), devart.my_user_id()),
         devart_private.role_of_script(devart.my_account_id()));
 end
 $$;

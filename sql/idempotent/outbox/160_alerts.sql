@@ -5,11 +5,16 @@
 -- that takes alerts. Alerts of one key are delivered in order. p_payload: a JSON object; the
 -- message is that with the member kind. What was put into the setting by hand and is no such topic
 -- is passed over: nothing there may hinder the charge that has something to tell.
-create or replace function devart_private.alert(p_kind text, p_key text, p_payload jsonb)
+-- Alerts about the installation belong to the project "default".
+drop function if exists devart_private.alert(text, text, jsonb);
+create or replace function devart_private.alert(
+    p_kind text, p_key text, p_payload jsonb, p_project_id uuid default devart.default_project()
+)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart.alerts (kind, key, payload, messages)
-    select p_kind, p_key, p_payload, coalesce(jsonb_object_agg(t.topic, devart_private.put_message(
+    insert into devart.alerts (project_id, kind, key, payload, messages)
+    select p_project_id, p_kind, p_key, p_payload,
+        coalesce(jsonb_object_agg(t.topic, devart_private.put_message(
         t.topic, p_key, jsonb_build_object('kind', p_kind) || p_payload)), '{}')
     from (
         select distinct e #>> '{}' as topic

@@ -317,3 +317,27 @@ begin
     end loop;
 end
 $$;
+
+-- Projects. A restrictive policy confines all policies above to the current project. Each table
+-- with a mandatory project_id gets one, unless it has its own policy named "project". New rows
+-- default to the current project.
+do $$
+declare
+    v_table regclass;
+begin
+    for v_table in
+        select c.oid::regclass from pg_class c join pg_attribute a on a.attrelid = c.oid
+        where c.relkind in ('r', 'p') and c.relnamespace = 'devart'::regnamespace
+          and a.attname = 'project_id' and a.attnotnull
+    loop
+        execute format(
+            'alter table only %s alter project_id set default devart.current_project()', v_table);
+        continue when exists (
+            select from pg_policy p where p.polrelid = v_table and p.polname = 'project');
+        execute format(
+            'create policy project on %s as restrictive to authenticated, devart_agent
+                using (project_id = (select devart.current_project()))',
+            v_table);
+    end loop;
+end
+$$;

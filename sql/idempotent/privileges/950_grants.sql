@@ -29,6 +29,9 @@ grant execute on function
     devart.uuid_v7(), devart.my_id(), devart.my_user_id(), devart.my_account_id(),
     devart.my_agent_id(), devart.my_task_id(), devart.get_my_role(),
     devart.may_write(devart.area, devart.app_role), devart.is_supervisor(),
+    devart.default_project(), devart.current_project(), devart.installation_role(),
+    devart.may_administer(devart.area, devart.app_role), devart.reads_all_costs(),
+    devart.reads_prompts(),
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
 
