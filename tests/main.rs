@@ -24,6 +24,7 @@ mod marketplace;
 mod mcp;
 mod money;
 mod outbox;
+mod projects;
 mod rabbitmq;
 mod real;
 mod realtime;

@@ -49,6 +49,12 @@ create table devart_private.billing_users (
         references auth.users (id) on delete cascade
 );
 
+create table devart_private.suspended_users (
+    user_id uuid primary key constraint suspended_users_user_id_fkey
+        references auth.users (id) on delete cascade,
+    suspended_at timestamptz not null default now()
+);
+
 -- A constant default rewrites no table. Projects are never deleted, so there is no foreign key,
 -- which would make every insert lock the project's row.
 do $$
@@ -68,3 +74,7 @@ begin
     end loop;
 end
 $$;
+
+alter table devart.service_accounts drop constraint service_accounts_name_key,
+    add constraint service_accounts_name_key unique (project_id, name);
+create index audit_log_project_idx on devart.audit_log (project_id, id);

@@ -24,7 +24,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "0011 function_search_path_mutable",
-        "devart_private.outbox_key_lock devart_private.outbox_key_turn devart_private.price_json",
+        "devart_private.outbox_key_lock devart_private.outbox_key_turn devart_private.price_json
+         devart.default_project",
         "becomes part of the statements that call it, whose functions have pinned theirs",
     ),
     (
@@ -48,13 +49,15 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.task_logs devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
          devart.server_tools devart.tool_calls devart.tool_rules devart.tool_servers devart.tools
          devart.usage_hours devart.user_roles devart.workflow_run_progress
-         devart.workflow_runs devart.workflows",
+         devart.projects devart.workflow_runs devart.workflows",
         "is the API, and no secret; who has no role is shown no row by its policies",
     ),
     // Whoever is signed in may call these, and what they do takes the owner's rights.
     (
         DEFINER,
-        "devart.get_my_role devart.may_write devart.is_supervisor",
+        "devart.get_my_role devart.may_write devart.is_supervisor devart.current_project
+         devart.installation_role devart.may_administer devart.my_projects devart.reads_all_costs
+         devart.reads_prompts",
         "tells callers about themselves; policies ask it, which must not read tables by policies",
     ),
     (
@@ -170,6 +173,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.audit_entries devart.invite_user devart.outbox_rows devart.purge_outbox
+         devart.billing_users devart.create_project devart.list_project_members
+         devart.set_billing_user devart.set_project_member devart.update_project
          devart.remove_user devart.replay_outbox devart.set_user_role devart.users",
         "refuses who may not manage people or what goes outside; nobody may read or write either",
     ),

@@ -63,6 +63,7 @@ mod owner;
 pub mod pooler;
 pub mod process_log;
 pub mod program;
+pub mod projects;
 pub mod promql;
 pub mod pull_request;
 pub mod queue;

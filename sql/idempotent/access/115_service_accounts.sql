@@ -33,7 +33,8 @@ declare
     v_account devart.service_accounts;
 begin
     perform devart_private.require_supervisor('people');
-    select a.* into v_account from devart.service_accounts a where a.id = p_account_id for update;
+    select a.* into v_account from devart.service_accounts a
+    where a.id = p_account_id and devart_private.in_project(a.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'account_id', format('No service account has the id %s.', p_account_id), 'P0002');
@@ -94,7 +95,10 @@ create or replace function devart.service_account_keys(account_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.sees_all() then
+    if devart_private.sees_project(devart.current_project()) and exists (
+        select from devart.service_accounts a
+        where a.id = service_account_keys.account_id and devart_private.in_project(a.project_id)
+    ) then
         return devart_private.live_keys_of_account(service_account_keys.account_id);
     end if;
     return null;

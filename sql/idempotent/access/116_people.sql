@@ -8,7 +8,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.lock_own_account();
-    perform devart_private.require_admin();
+    perform devart_private.require_installation_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
             'user_id', 'You cannot do this to your own account. Ask another admin.', '55000');
@@ -45,8 +45,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(k)), '[]') from devart_private.keys_given_out_by(p_email) k
 $$;
 
--- Who there is: admins see everybody with an account or an invitation (until invited_until), and
--- where else each is known; others who supervise see those who do, too. Not for scripts.
+-- Installation admins see every account and invitation, and the linked identities. A project's
+-- admins see its members, and its supervisors see those who supervise. Not for service accounts.
 -- Errors: 42501.
 create or replace function devart.users()
 returns table (
@@ -57,7 +57,7 @@ language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor();
-    if not devart_private.is_api_caller() or devart.get_my_role() = 'admin' then
+    if not devart_private.is_api_caller() or devart.installation_role() = 'admin' then
         return query select l.* from devart_private.list_users() l;
         return;
     end if;
@@ -65,9 +65,10 @@ begin
     return query
     select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, null::timestamptz,
            null::timestamptz, '{}'::text[]
-    from devart.user_roles r join auth.users u on u.id = r.user_id
+    from devart_private.members_of(devart.current_project()) r
+    join auth.users u on u.id = r.user_id
     -- The enum begins with who may do the most.
-    where r.role <= 'supervisor'
+    where r.role <= 'supervisor' or (select devart.get_my_role()) = 'admin'
     order by 2;
 end
 $$;
@@ -81,12 +82,10 @@ language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin_of(null);
-    if not coalesce(
-        invite_user.email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
+    perform devart_private.check_email(invite_user.email);
+    if invite_user.role is null and not exists (
+        select from devart_private.pending_members m where m.email = lower(invite_user.email)
     ) then
-        perform devart_private.refuse_argument(
-            'email', 'must be an email address, such as ada@example.org');
-    elsif invite_user.role is null then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;
     perform devart_private.invite_user(invite_user.email, invite_user.role);

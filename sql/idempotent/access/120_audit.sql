@@ -1,6 +1,28 @@
 -- One trigger writes the audit log, for each table whose changes are management. Hashes of keys are
 -- nobody's business there.
 
+-- The project whose admins may read the entry: the row's own or its parent's. Entries about the
+-- installation, and those whose parent is gone, belong to the project "default".
+create or replace function devart_private.project_of_audited(p_table text, p_row jsonb)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((p_row ->> 'project_id')::uuid, case p_table
+        when 'projects' then (p_row ->> 'id')::uuid
+        when 'agent_api_keys' then (
+            select a.project_id from devart.agents a where a.id = (p_row ->> 'agent_id')::uuid)
+        when 'service_account_keys' then (
+            select a.project_id from devart.service_accounts a
+            where a.id = (p_row ->> 'account_id')::uuid)
+        when 'acknowledged_failures' then (
+            select t.project_id from devart.tasks t where t.id = (p_row ->> 'id')::uuid)
+        when 'service_prices' then (
+            select (to_jsonb(s) ->> 'project_id')::uuid from devart.service_registry s
+            where s.id = (p_row ->> 'service_id')::uuid)
+    end, devart.default_project());
+end
+$$;
+
 create or replace function devart_private.audit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -9,15 +31,29 @@ declare
     v_before jsonb := case when tg_op <> 'INSERT' then to_jsonb(old) - 'key_sha256' end;
     v_after jsonb := case when tg_op <> 'DELETE' then to_jsonb(new) - 'key_sha256' end;
 begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name,
-            coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id'),
-            v_before, v_after);
+            coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id',
+                     v_row ->> 'email'),
+            v_before, v_after, devart_private.project_of_audited(tg_table_name, v_row));
     return null;
 end
 $$;
 
 create or replace trigger user_roles_audit after insert or update or delete on devart.user_roles
+    for each row execute function devart_private.audit();
+
+create or replace trigger projects_audit after insert or update or delete
+    on devart.projects
+    for each row execute function devart_private.audit();
+create or replace trigger project_members_audit after insert or update or delete
+    on devart.project_members
+    for each row execute function devart_private.audit();
+create or replace trigger pending_members_audit after insert or update or delete
+    on devart_private.pending_members
+    for each row execute function devart_private.audit();
+create or replace trigger billing_users_audit after insert or update or delete
+    on devart_private.billing_users
     for each row execute function devart_private.audit();
 
 create or replace trigger invitations_audit after insert or update or delete
@@ -76,8 +112,8 @@ create or replace function devart_private.audit_deleted_tasks()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before)
-    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
+    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o), o.project_id
     from old_tasks o
     where not exists (
         select from devart_private.retention_rounds r

@@ -22,12 +22,15 @@ create or replace function devart.audit_entries(
 returns setof devart.audit_log language plpgsql stable security definer
 -- Planned for what is asked for: each has its index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+    v_project_id uuid := devart.current_project();
 begin
     perform devart_private.check_max_rows(audit_entries.max_rows);
     perform devart_private.require_admin_to_look();
     return query
     select l.* from devart.audit_log l
-    where (audit_entries.table_name is null or l.table_name = audit_entries.table_name)
+    where l.project_id = v_project_id
+      and (audit_entries.table_name is null or l.table_name = audit_entries.table_name)
       and (audit_entries.row_id is null or l.row_id = audit_entries.row_id)
       and (audit_entries.actor is null or l.actor = audit_entries.actor)
       and (audit_entries.before is null or l.id < audit_entries.before)

@@ -16,6 +16,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_max_rows(outbox_rows.max_rows);
     perform devart_private.require_admin_to_look();
+    if devart_private.is_api_caller() and devart.installation_role() is distinct from 'admin' then
+        raise exception 'only admins of the installation may see this' using errcode = '42501';
+    end if;
     return query
     select r.* from devart_private.outbox_rows(
         outbox_rows.only_topic, coalesce(outbox_rows.only_buried, false), outbox_rows.max_rows,
@@ -28,7 +31,7 @@ create or replace function devart_private.check_buried_rows(p_topic text, p_ids 
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.require_admin();
+    perform devart_private.require_installation_admin();
     if num_nonnulls(p_topic, p_ids) <> 1 then
         perform devart_private.refuse_argument('ids', 'Specify exactly one of ids and topic.');
     elsif cardinality(p_ids) > 1000 then

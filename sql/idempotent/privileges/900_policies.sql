@@ -282,7 +282,9 @@ create policy knowledge_base_search on devart.knowledge_base for select to devar
 create policy system_settings_read on devart.system_settings for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy user_roles_read on devart.user_roles for select to authenticated
-    using (user_id = (select devart.my_user_id()) or (select devart.get_my_role()) = 'admin');
+    using (user_id = (select devart.my_user_id()) or (select devart.installation_role()) = 'admin');
+create policy projects_read on devart.projects for select to authenticated, devart_agent
+    using (id in (select p.id from devart.my_projects() p));
 create policy audit_log_read on devart.audit_log for select to authenticated
     using ((select devart.get_my_role()) = 'admin');
 

@@ -35,6 +35,17 @@ grant execute on function
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
 
+-- Projects. Routing keys and links contain a project's name, and rows refer to its id without a
+-- foreign key, so nobody renames or deletes one.
+revoke insert, update, delete on devart.projects from service_role, devart_operator;
+grant select on devart.projects to authenticated, devart_agent;
+grant execute on function devart.my_projects() to authenticated, devart_agent;
+grant execute on function
+    devart.create_project(text), devart.update_project(text, jsonb),
+    devart.set_project_member(text, text, devart.app_role), devart.list_project_members(text),
+    devart.set_billing_user(text, boolean), devart.billing_users()
+    to authenticated;
+
 -- Domains call these functions with the writer's rights.
 grant execute on function devart_private.check_json(jsonb, text, int), devart_private.refuse_title()
     to authenticated, devart_agent;

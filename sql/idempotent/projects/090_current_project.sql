@@ -12,6 +12,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_role devart.app_role;
 begin
+    if exists (select from devart_private.suspended_users s where s.user_id = p_user_id) then
+        return null;
+    end if;
     select r.role into v_role from devart.user_roles r where r.user_id = p_user_id;
     if v_role = 'admin' or p_project_id = devart.default_project() then
         return v_role;
@@ -33,6 +36,7 @@ set search_path = pg_catalog, pg_temp as $$
         union all
         select m.user_id, m.role from devart.project_members m where m.project_id = p_project_id
     ) a
+    where not exists (select from devart_private.suspended_users s where s.user_id = a.user_id)
     group by a.user_id
 $$;
 

@@ -7,7 +7,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_same_by_now('select devart.installation_role()::text');
     return coalesce(
-        (select r.role from devart.user_roles r where r.user_id = devart.my_user_id()),
+        devart_private.role_in(devart.default_project(), devart.my_user_id()),
         (select devart_private.role_of_script(a.id) from devart.service_accounts a
          where a.id = devart.my_account_id() and a.project_id = devart.default_project()));
 end
@@ -47,7 +47,9 @@ begin
     return not devart_private.is_api_caller()
         or coalesce(devart.installation_role() = 'admin', false)
         or exists (
-            select from devart_private.billing_users b where b.user_id = devart.my_user_id());
+            select from devart_private.billing_users b
+            where b.user_id = devart.my_user_id() and not exists (
+                select from devart_private.suspended_users s where s.user_id = b.user_id));
 end
 $$;
 

@@ -253,7 +253,7 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -287,7 +287,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_setting devart.system_settings;
 begin
-    perform devart_private.require_admin(devart_private.area_of_setting(p_key));
+    perform devart_private.require_installation_admin(devart_private.area_of_setting(p_key));
     perform devart_private.restore_settings(p_key);
     select s.* into v_setting from devart.system_settings s where s.key = p_key for no key update;
     if not found then

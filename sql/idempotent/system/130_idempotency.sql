@@ -1,14 +1,35 @@
 -- Idempotency-Key: the first request's answer is kept for a day and given again.
 -- Both functions run in the transaction of the change, so key, change and answer commit together.
 
+-- A user's keys are per project. Outside "default", the principal becomes user:<uuid>@<project id>.
+-- A name that is no project is kept out of "default" too; the request is then refused.
+create or replace function devart_private.principal_in_project(p_principal text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := substring(p_principal from '^user:(.*)');
+    v_name text :=
+        nullif(current_setting('request.jwt.claims', true), '')::jsonb ->> 'devart_project';
+begin
+    if v_user_id is null then
+        return p_principal;
+    end if;
+    return concat_ws('@', p_principal, nullif(
+        case when v_name is null then devart_private.home_project(v_user_id)
+            else coalesce((select p.id from devart.projects p where p.name = v_name), v_user_id)
+        end, devart.default_project()));
+end
+$$;
+
 -- What the principal may do, when it is a person's (user:<uuid>) or a script's (service:<uuid>,
 -- whose key the request's claims name); null for agents.
 create or replace function devart_private.role_of_principal(p_principal text)
 returns devart.app_role language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(
-        (select r.role from devart.user_roles r
-         where r.user_id = substring(p_principal from '^user:(.*)')::uuid),
+        devart_private.role_in(
+            coalesce(substring(p_principal from '^user:.*@(.*)')::uuid, devart.default_project()),
+            substring(p_principal from '^user:([^@]*)')::uuid),
         devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
@@ -48,6 +69,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_kept devart_private.idempotency;
 begin
+    principal := devart_private.principal_in_project(principal);
     insert into devart_private.idempotency (principal, key, request_hash, app_role)
     values (begin_idempotent.principal, begin_idempotent.key, begin_idempotent.request_hash,
             devart_private.role_of_principal(begin_idempotent.principal))
@@ -87,6 +109,7 @@ create or replace function devart_private.finish_idempotent(
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    principal := devart_private.principal_in_project(principal);
     if finish_idempotent.status = 402
        and finish_idempotent.body ->> 'code' in ('stopped', 'paused') then
         delete from devart_private.idempotency i

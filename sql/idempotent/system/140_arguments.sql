@@ -42,6 +42,20 @@ begin
 end
 $$;
 
+-- Errors: 22023.
+create or replace function devart_private.check_email(p_email text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not coalesce(
+        p_email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
+    ) then
+        perform devart_private.refuse_argument(
+            'email', 'must be an email address, such as ada@example.org');
+    end if;
+end
+$$;
+
 -- Refuses an array that not every client can read; null passes. Errors: 22023.
 create or replace function devart_private.check_list(p_field text, p_list anyarray)
 returns void language plpgsql

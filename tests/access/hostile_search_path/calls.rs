@@ -125,6 +125,14 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart_private.add_invitation_link('guest@example.org', '\\x10')"),
     ("authenticated", "select devart.set_user_role(u.id, 'supervisor'), devart.remove_user(u.id)
         from devart.users() u where u.email = 'guest@example.org'"),
+    // projects
+    ("authenticated", "select devart.create_project('team'), devart.update_project('team', '{}')"),
+    ("authenticated", "select devart.set_project_member('team', 'member@example.org', 'viewer')"),
+    ("service_role", "select devart_private.put_user('member@example.org', null, 'viewer')"),
+    ("authenticated", "select devart.set_billing_user('member@example.org', true)"),
+    ("authenticated", "select devart.list_project_members('team'), devart.billing_users(), devart.my_projects()"),
+    ("authenticated", "select devart.reads_prompts(), devart.reads_all_costs()"),
+    ("service_role", "select devart_private.enter_project(devart.default_project())"),
     // agents
     ("authenticated", "select devart.register_agent('new', '{go,c}')"),
     ("authenticated", "select devart.revoke_agent_key(a.id, k ->> 'key_id')

@@ -42,6 +42,13 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("update_model_prices.catalog", "'[]'"),
     ("model_id", "<model.id>"),
     ("call_id", "<model call.id>"),
+    // projects
+    ("create_project.name", "'p' || gen_random_uuid()"),
+    ("update_project.name", "'default'"),
+    ("update_project.changes", "'{}'"),
+    ("set_project_member.email", "'member@example.org'"),
+    ("set_billing_user.email", "<person.email>"),
+    ("project", "'default'"),
     // people and pages
     ("invite_user.email", "'guest@example.org'"),
     ("remove_user.user_id", "<guest.id>"),

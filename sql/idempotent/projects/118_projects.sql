@@ -1,0 +1,111 @@
+-- Creating, changing and listing projects.
+
+-- The id of a project in which the caller is a user with at least this role. Errors: 42501.
+create or replace function devart_private.project_to_manage(p_name text, p_role devart.app_role)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart.my_user_id();
+    v_project_id uuid := (select p.id from devart.projects p where p.name = p_name);
+    v_role devart.app_role := 'admin';
+begin
+    if devart_private.is_api_caller() then
+        perform devart_private.require_same_by_now(
+            'select devart_private.role_in($1, $2)::text', v_project_id, v_user_id);
+        v_role := devart_private.role_in(v_project_id, v_user_id);
+    end if;
+    if v_project_id is null or v_role is null then
+        perform devart_private.refuse_project(p_name);
+    elsif v_role > p_role then
+        perform devart_private.refuse_writing(p_role || 's of the project', 'people');
+    end if;
+    return v_project_id;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501.
+create or replace function devart.create_project(name text)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project devart.projects;
+begin
+    perform devart_private.require_installation_admin();
+    if not coalesce(create_project.name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
+        perform devart_private.refuse_argument(
+            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
+    end if;
+    insert into devart.projects as p (name) values (create_project.name)
+    on conflict do nothing
+    returning p.* into v_project;
+    if not found then
+        perform devart_private.refuse_argument(
+            'name', format('A project named "%s" already exists.', create_project.name), '23505');
+    end if;
+    return v_project;
+end
+$$;
+
+-- changes: prompt_role, archived. Errors: 22023, 42501, 55000 "default" cannot be archived.
+create or replace function devart.update_project(name text, changes jsonb)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart_private.project_to_manage(update_project.name, 'admin');
+    v_project devart.projects;
+begin
+    perform devart_private.check_changes(changes, '{prompt_role,archived}');
+    if changes -> 'prompt_role' not in ('"viewer"', '"supervisor"', '"admin"') then
+        perform devart_private.refuse_argument(
+            'prompt_role', 'must be viewer, supervisor or admin');
+    end if;
+    if changes ? 'archived' then
+        perform devart_private.require_installation_admin();
+        if jsonb_typeof(changes -> 'archived') <> 'boolean' then
+            perform devart_private.refuse_argument('archived', 'must be true or false');
+        elsif changes -> 'archived' = 'true' and v_project_id = devart.default_project() then
+            perform devart_private.refuse_argument(
+                'name', 'The project "default" cannot be archived.', '55000');
+        end if;
+    end if;
+    update devart.projects p
+    set prompt_role = coalesce((changes ->> 'prompt_role')::devart.app_role, p.prompt_role),
+        archived_at = case (changes ->> 'archived')::boolean
+            when true then coalesce(p.archived_at, now())
+            when false then null
+            else p.archived_at end
+    where p.id = v_project_id
+    returning p.* into v_project;
+    return v_project;
+end
+$$;
+
+-- role is null for an agent, and for a billing user who is not a member.
+create or replace function devart.my_projects()
+returns table (
+    id uuid, name text, role devart.app_role, prompt_role devart.app_role, created_at timestamptz,
+    archived_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart.my_user_id();
+    v_lists_all boolean := v_user_id is not null and devart.reads_all_costs();
+    v_own uuid;
+    v_role devart.app_role;
+begin
+    if not devart_private.is_api_caller() then
+        v_lists_all := true;
+        v_role := 'admin';
+    elsif coalesce(devart.my_account_id(), devart.my_agent_id(), devart.my_task_id()) is not null
+    then
+        v_own := devart.current_project();
+        v_role := devart.get_my_role();
+    end if;
+    return query
+    select p.id, p.name, coalesce(r.role, v_role), p.prompt_role, p.created_at, p.archived_at
+    from devart.projects p left join devart_private.role_in(p.id, v_user_id) r (role) on true
+    where v_lists_all or r.role is not null or p.id = v_own
+    order by p.id <> devart.default_project(), p.name;
+end
+$$;

@@ -1,0 +1,2 @@
+//! Projects: several teams in one installation.
+
