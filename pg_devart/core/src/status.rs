@@ -302,6 +302,8 @@ sql_enums! {
         Grant = "grant",
         /// What is to be published in the marketplace.
         Item = "item",
+        /// More money for the personal gateway keys of a member.
+        Allowance = "allowance",
     }
 
     /// Whether a document, or a passage of one, can be found by what it means.
