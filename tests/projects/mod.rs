@@ -1,2 +1,4 @@
 //! Projects: several teams in one installation.
 
+mod members;
+mod sweep;

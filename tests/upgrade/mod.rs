@@ -71,6 +71,41 @@ async fn a_database_with_model_calls_keeps_each_value() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn work_in_flight_moves_into_the_default_project_without_a_rewrite() -> Result<()> {
+    const FILE: &str = "select pg_relation_filenode('devart.tasks')::text";
+    let db = Database::empty().await?;
+    install(&mut db.session().await?, "0.4.0").await?;
+    let in_flight = "
+        set session_replication_role = replica;
+        insert into devart.tasks (title, priority, lane_id, status, lease_token, lease_expires_at)
+        values ('running', 'LOW', 1, 'IN_PROGRESS', gen_random_uuid(), now() + interval '1 hour');
+        insert into devart.tasks (title, priority, lane_id, status, ready_at)
+        values ('waiting', 'CRITICAL', 1, 'TODO', '2020-01-01');
+        create table public.lease as
+        select id, devart_private.unseal_lease_token(lease_token) as token
+        from devart.tasks where title = 'running'";
+    run_sql(&mut db.session().await?, in_flight.to_owned()).await?;
+    let before: String = sqlx::query_scalar(FILE).fetch_one(&db.owner).await?;
+    migrate(&db.url()).await?;
+
+    let after: String = sqlx::query_scalar(FILE).fetch_one(&db.owner).await?;
+    assert_eq!(before, after);
+    let projects: Vec<String> = sqlx::query_scalar(
+        "select distinct p.name from devart.tasks t left join devart.projects p on p.id = t.project_id",
+    )
+    .fetch_all(&db.owner)
+    .await?;
+    assert_eq!(projects, ["default"]);
+    let complete = "select devart.complete_task(id, token) from public.lease";
+    run_sql(&mut db.session().await?, complete.to_owned()).await?;
+    assert_eq!(status(&db, "running").await?, "DONE");
+    let agent = db.agent(&[]).await?;
+    let claimed = claim(&db.owner, agent.id).await?.context("a task to do")?;
+    assert_eq!(title(&db, claimed.task_id).await?, "waiting");
+    Ok(())
+}
+
 async fn keeps_each_value(version: &str) -> Result<Database> {
     let db = Database::empty().await?;
     install(&mut db.session().await?, version).await?;

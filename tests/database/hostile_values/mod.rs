@@ -4,7 +4,7 @@
 //!
 //! Which of the many combinations are tried is drawn: `DEVART_TEST_SEED` repeats a run.
 
-mod arguments;
+pub mod arguments;
 mod documented_answers;
 mod endpoints;
 mod functions;
@@ -12,7 +12,7 @@ mod operations;
 mod requests;
 mod sensible;
 pub mod things;
-mod values;
+pub mod values;
 
 /// What this run's combinations are drawn by, told when the test fails.
 fn seed() -> u64 {

@@ -1,0 +1,95 @@
+//! Choosing a project, and who manages it.
+
+use anyhow::Result;
+use sqlx::{AssertSqlSafe, PgConnection};
+
+use crate::support::projects::Project;
+use crate::support::{Database, refusal, run_sql, sqlstate};
+
+async fn text(session: &mut PgConnection, expression: &str) -> sqlx::Result<String> {
+    let query = format!("select coalesce(({expression})::text, 'null')");
+    let query = sqlx::query_scalar(AssertSqlSafe(query));
+    query.fetch_one(session).await
+}
+
+#[tokio::test]
+async fn an_unknown_and_a_foreign_project_are_refused_alike() -> Result<()> {
+    let db = Database::create().await?;
+    let own = Project::create(&db, "own").await?;
+    Project::create(&db, "foreign").await?;
+    let agent = own.agent(&db, "worker", &[]).await?;
+    let admin = own.member(&db, "admin").await?;
+    let account = db.account_of(admin, "viewer", &[]).await?;
+    for caller in [admin, agent.caller(), account.caller()] {
+        for choose in [
+            "set devart.project = 'NAME'",
+            r#"set request.headers = '{"x-devart-project": "NAME"}'"#,
+        ] {
+            let mut session = db.session_as(caller).await?;
+            for name in ["own", "foreign", "default", "unknown"] {
+                run_sql(&mut session, choose.replace("NAME", name)).await?;
+                let current = text(&mut session, "devart.current_project()").await;
+                if name == "own" {
+                    assert_eq!(current?, own.id.to_string());
+                    continue;
+                }
+                let expected = format!(
+                    "The project \"{name}\" does not exist, or you are not a member of it."
+                );
+                assert_eq!(refusal(current), expected);
+            }
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_projects_admin_does_not_administer_the_installation() -> Result<()> {
+    let db = Database::create().await?;
+    let project = Project::create(&db, "team").await?;
+    let mut admin = db.session_as(project.member(&db, "admin").await?).await?;
+    for call in [
+        "devart.create_project('more')",
+        r#"devart.update_project('team', '{"archived": true}')"#,
+        "devart.set_project_member('default', 'a@example.org', 'admin')",
+        "devart.set_billing_user('a@example.org', true)",
+        "devart.set_setting('retry_base_seconds', '5')",
+        "select count(*) from devart.invite_user('a@example.org', 'admin')",
+        "select count(*) from devart.outbox_rows()",
+        "devart.replay_outbox('telegram.alert')",
+    ] {
+        assert_eq!(sqlstate(&text(&mut admin, call).await), "42501", "{call}");
+    }
+    let change = r#"(devart.update_project('team', '{"prompt_role": "admin"}')).prompt_role"#;
+    assert_eq!(text(&mut admin, change).await?, "admin");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_removed_admin_loses_their_role_their_keys_and_their_pending_members() -> Result<()> {
+    let db = Database::create().await?;
+    let project = Project::create(&db, "team").await?;
+    let user = project.member(&db, "admin").await?;
+    let account = db.account_of(user, "viewer", &[]).await?;
+    let mut admin = db.session_as(user).await?;
+    let mut script = db.session_as(account.caller()).await?;
+    let mut operator = db.session().await?;
+    for name in ["Early", "late"] {
+        let add = format!("devart.set_project_member('team', '{name}@example.org', 'viewer')");
+        assert_eq!(text(&mut admin, &add).await?, "true");
+    }
+    assert_eq!(text(&mut script, "devart.get_my_role()").await?, "viewer");
+
+    let change = "
+        select devart_private.put_user('early@example.org', null, 'viewer');
+        select devart.set_project_member('team', email, null)
+        from devart.list_project_members('team') where role = 'admin';
+        select devart_private.put_user('late@example.org', null, 'viewer')";
+    run_sql(&mut operator, change.to_owned()).await?;
+
+    assert_eq!(text(&mut admin, "devart.get_my_role()").await?, "null");
+    assert_eq!(text(&mut script, "devart.get_my_role()").await?, "null");
+    let members = "select array_agg(email) from devart.list_project_members('team')";
+    assert_eq!(text(&mut operator, members).await?, "{early@example.org}");
+    Ok(())
+}

@@ -1,0 +1,144 @@
+//! Every public function, view and table, as each caller of project A, with B's ids and names.
+//!
+//! Each statement runs in two databases, one with B's rows and one without. Equal results and errors
+//! show that nothing of B is read, counted or revealed. `probe.sql` also reports a changed row of B.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::database::hostile_values::things::Things;
+use crate::database::hostile_values::{arguments, values};
+use crate::support::projects::Project;
+use crate::support::{Caller, Database, run_sql};
+
+/// Outcomes by caller, target and statement.
+type Outcomes = BTreeMap<(&'static str, String, String), String>;
+
+fn script(name: &str) -> Result<String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("projects/sweep");
+    Ok(std::fs::read_to_string(folder.join(name))?)
+}
+
+/// Fills the project with many things of each kind.
+async fn fill(db: &Database, project: &str) -> Result<Things> {
+    let name = db.name();
+    let enter = format!(
+        "alter database {name} set devart.project = '{project}'; set devart.project = '{project}'"
+    );
+    // The pool's connections, of which it may have opened several by now.
+    let mut open = Vec::new();
+    for _ in 0..db.owner.size() {
+        let mut connection = db.owner.acquire().await?;
+        run_sql(&mut connection, enter.clone()).await?;
+        open.push(connection);
+    }
+    drop(open);
+    let things = Things::create(db, &db.agent(&[]).await?, 3).await?;
+    let leave = format!("alter database {name} reset devart.project");
+    run_sql(&mut db.session().await?, leave).await?;
+    Ok(things)
+}
+
+/// An expression for each argument of each function, as `"function.argument"`. `<own.column>` is
+/// left to `probe.sql`.
+async fn expressions(db: &Database, things: &Things) -> Result<Value> {
+    let all: Vec<(String, String, String)> = sqlx::query_as(
+        "select p.proname::text, coalesce(p.proargnames[n], ''), format_type(t, null)
+         from pg_proc p, unnest(p.proargtypes) with ordinality u (t, n)
+         where p.pronamespace = 'devart'::regnamespace",
+    )
+    .fetch_all(&mut db.catalog().await?)
+    .await?;
+    let fill = |(place, part): (usize, &str)| match part.split_once('.') {
+        Some(("own", _)) if place % 2 == 1 => format!("<{part}>"),
+        Some((kind, member)) if place % 2 == 1 => match things.one(kind, 0)[member].as_str() {
+            Some(value) => format!("'{value}'"),
+            None => "null".to_owned(),
+        },
+        _ => part.to_owned(),
+    };
+    let mut found = json!({"task": things.one("leased task", 0)});
+    for (function, argument, sql_type) in all {
+        let expression: String = match arguments::sensible(&function, &argument) {
+            Some(text) => text.split(['<', '>']).enumerate().map(fill).collect(),
+            None => values::of(&sql_type, &[]).0,
+        };
+        found[format!("{function}.{argument}")] = json!(format!("({expression})::{sql_type}"));
+    }
+    Ok(found)
+}
+
+/// Sets up project `a`, and runs every statement as each of its callers.
+async fn probe(db: &Database, a: &str, b: &str, expressions: &Value) -> Result<Outcomes> {
+    let mut owner = db.catalog().await?;
+    run_sql(&mut owner, script("probe.sql")?).await?;
+    let prepare = sqlx::query("select sweep.prepare($1, $2, $3)");
+    let prepare = prepare.bind(a).bind(b).bind(expressions);
+    prepare.execute(&mut owner).await?;
+    let (agent, task, lease): (Uuid, Uuid, Uuid) =
+        sqlx::query_as("select agent_id, id, lease_token from sweep.own")
+            .fetch_one(&mut owner)
+            .await?;
+    let mut callers = vec![
+        ("agent", Caller::Agent(agent)),
+        ("task token", Caller::OnTask { agent, task, lease }),
+    ];
+    for role in ["viewer", "supervisor", "admin"] {
+        let user: Option<Uuid> = sqlx::query_scalar("select devart_private.user_of($1)")
+            .bind(format!("{role}@a.example.org"))
+            .fetch_one(&mut owner)
+            .await?;
+        callers.extend(user.map(|id| (role, Caller::Person(id))));
+    }
+    let mut outcomes = Outcomes::new();
+    for (name, caller) in callers {
+        let mut session = db.session_as(caller).await?;
+        run_sql(&mut session, "set statement_timeout = 0".to_owned()).await?;
+        let rows: Vec<(String, String, String)> = sqlx::query_as("select * from sweep.run()")
+            .fetch_all(&mut session)
+            .await
+            .with_context(|| format!("as {name}"))?;
+        for (target, statement, outcome) in rows {
+            outcomes.insert((name, target, statement), outcome);
+        }
+    }
+    Ok(outcomes)
+}
+
+async fn sweep(a: &str, b: &str) -> Result<()> {
+    let (with, without) = (Database::create().await?, Database::create().await?);
+    Project::create(&with, "team").await?;
+    Project::create(&without, "team").await?;
+    let expressions = expressions(&with, &fill(&with, b).await?).await?;
+    let seen = probe(&with, a, b, &expressions).await?;
+    let expected = probe(&without, a, b, &expressions).await?;
+
+    let successes = seen.values().filter(|it| it.starts_with("ok")).count();
+    assert!(successes > 500, "only {successes} statements succeeded");
+    let mut leaks = BTreeMap::new();
+    for (key @ (caller, target, statement), outcome) in &seen {
+        let alone = &expected[key];
+        if outcome != alone {
+            let leak =
+                format!("{caller}: {statement:.300}\n  {outcome:.400}\n  not {alone:.400}\n");
+            leaks.entry(target).or_insert(leak);
+        }
+    }
+    let leaks: String = leaks.into_values().collect();
+    assert!(leaks.is_empty(), "{leaks}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_project_learns_and_changes_nothing_of_the_default_project() -> Result<()> {
+    sweep("team", "default").await
+}
+
+#[tokio::test]
+async fn the_default_project_learns_and_changes_nothing_of_another() -> Result<()> {
+    sweep("default", "team").await
+}

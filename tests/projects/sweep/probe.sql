@@ -1,0 +1,175 @@
+-- Builds the sweep's statements from the catalog, and runs each in a subtransaction.
+
+create schema sweep;
+create table sweep.own (agent_id uuid, id uuid, lease_token uuid);
+create table sweep.statements (target text, statement text, is_volatile boolean);
+create table sweep.foreign_ids (id text primary key);
+create table sweep.baseline (counts text[]);
+
+-- These show what belongs to the installation, of which the database with B has more. Their results
+-- are searched for B's ids instead of being compared.
+create table sweep.shared (target text);
+insert into sweep.shared select regexp_split_to_table('settings system_settings', '\s+');
+
+grant usage on schema sweep to public;
+grant select on all tables in schema sweep to public;
+
+-- A project with a user of each role, and an agent that works on a task. An admin of "default"
+-- administers every project, so it has none.
+create function sweep.set_up(a text) returns void language plpgsql as $$
+declare
+    v_agent_id uuid;
+begin
+    perform set_config('devart.project', a, true);
+    insert into auth.users (email, email_confirmed_at)
+    select r || '@a.example.org', now() from unnest('{viewer,supervisor,admin}'::text[]) r
+    where (a, r) <> ('default', 'admin');
+    perform devart.set_project_member(a, u.email, split_part(u.email, '@', 1)::devart.app_role)
+    from auth.users u where u.email like '%@a.example.org' order by u.email;
+    v_agent_id := devart.register_agent('named 1') ->> 'id';
+    perform devart.create_task('own');
+    insert into sweep.own
+    select v_agent_id, c.task_id, c.lease_token from devart.claim_next_task(v_agent_id) c;
+end
+$$;
+
+-- Each function with all arguments, with the required ones, and with each optional id added. A
+-- task that the caller must hold is once B's and once the caller's own.
+create function sweep.list_statements(expressions jsonb) returns void language sql as $$
+    with argument as (
+        select p.oid, n, n <= p.pronargs - p.pronargdefaults as is_required,
+            t in ('uuid'::regtype, 'uuid[]'::regtype) as is_id,
+            coalesce(quote_ident(p.proargnames[n]) || ' => ', '') || case
+                when t = 'uuid[]'::regtype and e !~ '<own|array' then 'array[<b>]::uuid[]'
+                when t = 'uuid'::regtype and e ~ 'gen_random_uuid' then '<b>::uuid'
+                else e end as text
+        from pg_proc p, unnest(p.proargtypes) with ordinality u (t, n),
+            jsonb_extract_path_text(expressions, concat(p.proname, '.', p.proargnames[n])) e
+        where p.pronamespace = 'devart'::regnamespace
+    ), call as (
+        select p.proname, p.provolatile = 'v' as is_volatile,
+            format('select devart.%I(%s)', p.proname, (
+                select string_agg(a.text, ', ' order by a.n) from argument a
+                where a.oid = p.oid and (a.is_required or v.n in (a.n, -1)))) as text
+        from pg_proc p, lateral (
+            values (-1), (0) union select a.n from argument a where a.oid = p.oid and a.is_id
+        ) v (n)
+        where p.pronamespace = 'devart'::regnamespace and p.prokind = 'f'
+    )
+    insert into sweep.statements
+    select distinct c.proname, replace(replace(replace(c.text,
+        '<own.id>', t.id), '<own.lease_token>', t.lease_token),
+        '<b>', quote_literal(expressions #>> '{task,id}')), c.is_volatile
+    from call c, (values
+        ('(select id from sweep.own)', '(select lease_token from sweep.own)'),
+        (format('%L::uuid', expressions #>> '{task,id}'),
+         format('%L::uuid', expressions #>> '{task,lease_token}'))) t (id, lease_token);
+
+    insert into sweep.statements
+    select table_name, format('select %s from devart.%I',
+        string_agg(quote_ident(column_name), ', ' order by column_name), table_name), false
+    from information_schema.column_privileges
+    where table_schema = 'devart' and privilege_type = 'SELECT'
+      and grantee in ('authenticated', 'devart_agent')
+    group by table_name, grantee
+    union
+    select table_name, format(
+        'update devart.%I set %2$I = %2$I returning 1', table_name, min(column_name)), true
+    from information_schema.column_privileges
+    where table_schema = 'devart' and privilege_type = 'UPDATE' and grantee = 'authenticated'
+    group by table_name
+    union
+    select table_name, format('delete from devart.%I returning 1', table_name), true
+    from information_schema.table_privileges
+    where table_schema = 'devart' and privilege_type = 'DELETE' and grantee = 'authenticated';
+$$;
+
+-- Defines sweep.counts(), whose result changes when a row that exists now is changed or deleted, or
+-- a row is added to B. Records B's ids.
+create function sweep.watch(b uuid) returns void language plpgsql as $$
+declare
+    v_table record;
+    v_counts text[] := '{}';
+    v_has_rows boolean;
+begin
+    for v_table in
+        select c.oid::regclass as name, bool_or(a.attname = 'project_id') as has_project,
+            bool_or(a.attname = 'id' and a.atttypid = 'uuid'::regtype) as has_id
+        from pg_class c join pg_attribute a on a.attrelid = c.oid
+        where c.relkind in ('r', 'p') and not c.relispartition
+          and c.relnamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)
+        group by c.oid
+    loop
+        execute format('select exists (select from %s)', v_table.name) into v_has_rows;
+        continue when not v_has_rows and not v_table.has_project;
+        v_counts := v_counts || format(
+            '(select concat_ws('' '', %L, count(*) filter (where xmin::text::bigint < %s),
+                count(*) filter (where %s)) from %1$s)',
+            v_table.name, pg_current_xact_id(),
+            case when v_table.has_project then format('project_id = %L', b) else 'false' end);
+        if v_table.has_project and v_table.has_id then
+            execute format(
+                'insert into sweep.foreign_ids select id from %s where project_id = $1
+                 on conflict do nothing', v_table.name) using b;
+        end if;
+    end loop;
+    execute format(
+        'create function sweep.counts() returns text[] language plpgsql security definer as %L',
+        format('begin return array[%s]; end', array_to_string(v_counts, ', ')));
+    grant execute on function sweep.counts() to public;
+end
+$$;
+
+create function sweep.prepare(a text, b text, expressions jsonb) returns void
+language plpgsql as $$
+begin
+    perform sweep.watch(p.id) from devart.projects p where p.name = b;
+    perform sweep.set_up(a);
+    perform sweep.list_statements(expressions);
+    insert into sweep.baseline values (sweep.counts());
+end
+$$;
+
+-- Masks what differs between any two runs: ids, keys and times.
+create function sweep.masked(t text) returns text language sql immutable
+return regexp_replace(t,
+    '[0-9a-f]{8}-[0-9a-f-]{27}|\d{4}-\d\d-\d\d[ T][\d:.+]+|\d\d:\d\d:\d\d(\.\d+)?'
+    '|\m(?=\w*\d)\w{12,}', '*', 'g');
+
+create function sweep.run() returns table (target text, statement text, outcome text)
+language plpgsql set jit = off as $$
+declare
+    v_is_volatile boolean;
+    v_rows text[];
+    v_detail text;
+    v_changed text;
+begin
+    for target, statement, v_is_volatile in select * from sweep.statements s order by 1, 2 loop
+        v_changed := null;
+        begin
+            execute format('with r as (%s) select array_agg(to_jsonb(r)::text) from r', statement)
+                into v_rows;
+            if v_is_volatile then
+                select string_agg(split_part(c, ' ', 1), ' ') into v_changed
+                from unnest(sweep.counts()) c, sweep.baseline b where c <> all (b.counts);
+            end if;
+            raise sqlstate 'UNDO0';
+        exception when sqlstate 'UNDO0' then
+            outcome := 'ok';
+        when others then
+            get stacked diagnostics v_detail = pg_exception_detail;
+            outcome := sqlstate;
+            v_rows := array[sqlerrm || v_detail];
+        end;
+        outcome := concat_ws(' ', 'changed ' || v_changed,
+            (select 'revealed ' || min(f.id)
+             from regexp_matches(v_rows::text, '[0-9a-f]{8}-[0-9a-f-]{27}', 'g') m
+             join sweep.foreign_ids f on f.id = m[1] and strpos(statement, f.id) = 0),
+            case when target not in (table sweep.shared) then concat_ws(' ', outcome,
+                (select string_agg(m, ' ' order by m) from unnest(v_rows) r, sweep.masked(r) m))
+            end);
+        return next;
+    end loop;
+end
+$$;
+grant execute on all functions in schema sweep to public;
