@@ -25,8 +25,15 @@ async fn the_table_does_not_grow_however_much_goes_through_it() -> Result<()> {
     enable(&pool).await?;
     let mut sizes = Vec::new();
     for _ in 0..ROUNDS {
-        let vacuumed = times_vacuumed(&pool).await?;
+        // Autovacuum skips a table with this lock. A vacuum in the middle of a round would make the
+        // size depend on how many rows came after it.
+        let mut round = pool.begin().await?;
+        sqlx::raw_sql("lock devart_private.outbox in share update exclusive mode")
+            .execute(&mut *round)
+            .await?;
         pass_through(&pool, ROUND).await?;
+        let vacuumed = times_vacuumed(&pool).await?;
+        round.commit().await?;
         eventually("autovacuum finds the dead rows by itself", async || {
             (times_vacuumed(&pool).await.ok()? > vacuumed).then_some(())
         })
