@@ -14,6 +14,8 @@ use crate::support::{cluster, run_sql};
 const STATE: &str = "
     select jsonb_build_object(
         'tasks', (select jsonb_agg(t order by t.id) from devart.tasks t),
+        'projects', (select jsonb_agg(p order by p.id) from devart.projects p),
+        'members', (select jsonb_agg(m) from devart.project_members m),
         'search', (select jsonb_agg(k.search) from devart.knowledge_base k),
         'policies', (select count(*) from pg_policy),
         'tables', (
@@ -58,6 +60,13 @@ async fn a_backup_is_restored_on_a_new_server_with_its_logins_and_leases() -> Re
         "select devart.add_knowledge('Fees', '退款 refunds')".to_owned(),
     )
     .await?;
+    let project = "
+        select devart.create_project('support');
+        select devart_private.put_user('lead@example.org', null, 'viewer');
+        select devart.set_project_member('support', 'lead@example.org', 'admin');
+        set devart.project = 'support';
+        select devart.create_task('of support')";
+    run_sql(&mut db, project.to_owned()).await?;
     let folder = Folder::new()?;
     let backup = folder.path("backups/monday");
     devart(&old_url, &["backup", &backup])?.ok();
