@@ -356,6 +356,8 @@ sql_enums! {
         Run = "run",
         User = "user",
         Total = "total",
+        Project = "project",
+        Key = "key",
     }
 }
 
