@@ -1,6 +1,6 @@
 //! Who a transaction acts for.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::one_trip::OneTrip;
 
@@ -49,6 +49,15 @@ impl Caller {
             claims: claims.to_string(),
             has_session: claims.get("session_id").is_some(),
         }
+    }
+
+    /// The same caller in the project with this name. The database checks the membership.
+    #[must_use]
+    pub fn in_project(mut self, name: &str) -> Self {
+        let mut claims: Map<String, Value> = serde_json::from_str(&self.claims).unwrap_or_default();
+        claims.insert("devart_project".to_owned(), Value::from(name));
+        self.claims = Value::Object(claims).to_string();
+        self
     }
 
     /// The name of its role in Postgres.
