@@ -539,7 +539,9 @@ CREATE  FUNCTION devart_private."reserve_model_call"(
 	"least_output" INT, /* Option < i32 > */
 	"most_output" INT, /* Option < i32 > */
 	"choices" INT, /* Option < i32 > */
-	"ttl_seconds" double precision /* Option < f64 > */
+	"ttl_seconds" double precision, /* Option < f64 > */
+	"key_id" uuid DEFAULT NULL, /* Option < Uuid > */
+	"tags" jsonb DEFAULT NULL /* Option < JsonB > */
 ) RETURNS jsonb /* Result < JsonB, ErrorReport > */
 VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */

@@ -8,8 +8,7 @@ alter type devart.budget_scope add value 'key';
 alter table devart.service_registry
     add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
     add column shared boolean not null default false,
-    add column shared_with uuid[] constraint service_registry_shared_with_shape_check
-        check (array_ndims(shared_with) = 1 and array_lower(shared_with, 1) = 1);
+    add column shared_with uuid[];
 
 alter table devart.budgets
     add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
@@ -34,4 +33,5 @@ create index charges_project_idx on devart.charges (project_id, service_id, crea
 update devart.budgets set user_id = scope_id where scope = 'user';
 update devart.service_registry s set shared = true
 where s.id in (select id from devart.models union all select id from devart.tool_servers)
-   or s.name like 'sandbox:%';
+   or s.id in (select service_id from devart_private.embedder)
+   or s.name in (select value #>> '{}' from devart.system_settings where key = 'sandbox_service');

@@ -1,4 +1,5 @@
-//! Limits beside the service's own: of the agent, the task, the run and the person, and the total.
+//! Limits beside the service's own: of the agent, the task, the run, the user, the key and the
+//! project, and the total.
 
 use devart_core::candidate::Budget;
 use pgrx::datum::Uuid;
@@ -119,7 +120,7 @@ fn read(row: &Row) -> (Budget<Uuid>, Uuid) {
 
 fn applicable(session: &Session, payer: &Payer) -> Vec<Uuid> {
     APPLICABLE.with(|statement| {
-        let rows = statement.rows(session, &[payer.agent_id.into(), payer.task_id.into()]);
+        let rows = statement.rows(session, &[payer.id().into(), payer.task_id.into()]);
         rows.first().expect("a function gives a row").required(1)
     })
 }

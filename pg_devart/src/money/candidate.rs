@@ -3,12 +3,17 @@
 use devart_core::candidate;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 
+use super::payer::Payer;
 use super::usd;
 use crate::error::Error;
 use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 
-statement!(CANDIDATES, include_str!("candidates.sql"), [UUIDOID]);
+statement!(
+    CANDIDATES,
+    include_str!("candidates.sql"),
+    [UUIDOID, UUIDOID, UUIDOID]
+);
 
 /// How a service stands.
 pub type Candidate = candidate::Candidate<Uuid>;
@@ -17,13 +22,21 @@ pub type Candidate = candidate::Candidate<Uuid>;
 /// nothing.
 ///
 /// # Errors
-/// [`Error::NotFound`] for no such service.
-pub fn chain(session: &Session, service_id: Uuid) -> Result<Vec<Candidate>, Error> {
+/// [`Error::NotFound`] for no such service in the payer's project.
+pub fn chain(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Vec<Candidate>, Error> {
     let candidates: Vec<Candidate> = CANDIDATES.with(|statement| {
-        let rows = statement.rows(session, &[service_id.into()]);
+        let arguments = [
+            service_id.into(),
+            payer.project_id.into(),
+            payer.task_id.into(),
+        ];
+        let rows = statement.rows(session, &arguments);
         rows.iter().map(|row| read(&row)).collect()
     });
-    if candidates.is_empty() {
+    if candidates
+        .first()
+        .is_none_or(|first| first.id != service_id)
+    {
         let problem = format!("No service has the id {service_id}.");
         return Err(Error::not_found("service_id", problem));
     }

@@ -1,7 +1,9 @@
 -- The service $1 and its substitutes, in the order in which they are tried, as they stand;
--- unlocked.
+-- unlocked. Only those that the project $2 can use. If the task $3 names a service that is no
+-- longer shared with its project, that one counts as disabled.
 select
-    s.id, s.status::text, s.spent_usd, s.held_usd,
+    s.id, case when devart_private.serves(s, $2) then s.status::text else 'DISABLED' end,
+    s.spent_usd, s.held_usd,
     case when s.hard_limit then s.budget_usd end,
     s.next_alert_usd,
     s.window_end <= clock_timestamp(),
@@ -11,4 +13,6 @@ select
     case when s.deferred_until > clock_timestamp() then s.deferred_until end
 from devart_private.substitute_chain($1) c
 join devart.service_registry s on s.id = c.id
+where devart_private.serves(s, $2)
+   or s.id = (select t.service_id from devart.tasks t where t.id = $3)
 order by c."position"

@@ -16,7 +16,14 @@ use super::payer::Payer;
 use super::{answer, idempotency, unreserved, usd};
 use crate::caller;
 use crate::error::{Error, given};
-use crate::pg::spi::{self, Session};
+use crate::pg::spi::{self, Session, statement};
+
+statement!(
+    IS_HIDDEN,
+    "select from devart.service_registry s
+     where s.id = $1 and case when s.shared then not devart.reads_shared_costs() end",
+    [UUIDOID]
+);
 
 /// Charges `amount_usd` (US dollars, rounded up to six decimals) to the service. That money is
 /// gone: no limit, stop or state of the service refuses it, also when the agent has lost or ended
@@ -87,12 +94,24 @@ fn charge(ask: &Ask, key: Option<&str>) -> Result<(Value, bool), Error> {
     match ask.decide()? {
         Verdict::Admitted(admission) => {
             record(ask.session, &admission, &ask.payer, key);
-            Ok((answer::charged(&admission), true))
+            let answer = answer::charged(&admission);
+            Ok((hide_shared(ask.session, admission.service_id, answer), true))
         }
-        Verdict::Refused(refused) => Ok((answer::not_charged(&refused), false)),
+        Verdict::Refused(refused) => {
+            let answer = answer::not_charged(&refused);
+            Ok((hide_shared(ask.session, ask.service_id, answer), false))
+        }
         Verdict::Stopped(stop) => Ok((answer::charge_stopped(&stop), false)),
         Verdict::Busy => unreachable!("a patient request waits"),
     }
+}
+
+/// Leaves out what all projects together have spent on a shared service.
+fn hide_shared(session: &Session, service_id: Uuid, mut answer: Value) -> Value {
+    if IS_HIDDEN.with(|statement| !statement.rows(session, &[service_id.into()]).is_empty()) {
+        answer["spent_usd"] = Value::Null;
+    }
+    answer
 }
 
 fn record(session: &Session, admission: &Admission, payer: &Payer, key: Option<&str>) {

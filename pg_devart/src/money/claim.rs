@@ -188,11 +188,13 @@ impl CostlyTask<'_> {
             session,
             service_id: self.service_id,
             cost: &Cost::of_amount(estimate),
-            payer: Payer {
-                agent_id: Some(agent_id),
-                task_id: Some(self.task_id),
-                attempt: Some(self.attempt),
-            },
+            payer: Payer::new(
+                session,
+                Some(agent_id),
+                None,
+                Some(self.task_id),
+                Some(self.attempt),
+            ),
             purpose: Purpose::Hold,
             granted: Decimal::ZERO,
             with_prices: false,
@@ -253,6 +255,7 @@ fn new_hold(ask: &Ask) -> Result<Uuid, Option<serde_json::Value>> {
                 follows_lease: true,
                 dispatched: false,
                 idempotency_key: None,
+                tags: None,
             };
             Ok(reserve::hold(ask, &admission, terms).0)
         }

@@ -148,6 +148,8 @@ impl Ask<'_> {
     /// [`Error::NotFound`] for no such service.
     pub fn decide(&self) -> Result<Verdict, Error> {
         if let Some(stop) = self.stop() {
+            // A pause must not reveal another project's service.
+            self.chain()?;
             return Ok(Verdict::Stopped(stop));
         }
         self.payer.require_known_budgets();
@@ -266,7 +268,7 @@ impl Ask<'_> {
 
     /// Takes it from the service that was asked for, whatever its state and what is left of any limit.
     fn take_anyway(&self, budgets: Budgets) -> Result<Verdict, Error> {
-        candidate::chain(self.session, self.service_id)?;
+        candidate::chain(self.session, self.service_id, &self.payer)?;
         LOCK.with(|statement| {
             let arguments = [vec![self.service_id].into(), true.into()];
             statement.rows(self.session, &arguments).len()
@@ -287,7 +289,7 @@ impl Ask<'_> {
     /// The services that could be billed, as they stand for this purpose: without substitutes that
     /// are paused.
     fn chain(&self) -> Result<Vec<Candidate>, Error> {
-        let mut chain = candidate::chain(self.session, self.service_id)?;
+        let mut chain = candidate::chain(self.session, self.service_id, &self.payer)?;
         if self.purpose == Purpose::ModelCall {
             chain.truncate(1);
         }

@@ -19,7 +19,13 @@ use crate::stops::Work;
 statement!(LOCK, include_str!("lock_hold.sql"), [UUIDOID]);
 statement!(
     PAYER,
-    "select h.agent_id, h.task_id, h.attempt, h.service_id from devart.holds h where h.id = $1",
+    "select h.task_id, h.agent_id, h.attempt, h.project_id, h.key_id, h.service_id
+     from devart.holds h where h.id = $1",
+    [UUIDOID]
+);
+statement!(
+    IN_PROJECT,
+    "select where devart_private.in_project($1)",
     [UUIDOID]
 );
 
@@ -56,7 +62,7 @@ impl Hold {
     /// model call.
     pub fn lock(session: &Session, hold_id: Uuid, acting: Acting) -> Result<Self, Error> {
         let hold = Self::lock_unchecked(session, hold_id)?;
-        check_owner(&hold.payer, acting)?;
+        check_owner(session, hold_id, &hold.payer, acting)?;
         if hold.is_for_gateway && !caller::is_operator() {
             let problem = "The hold belongs to a model call and is settled by the gateway.";
             return Err(Error::wrong_state("hold_id", problem));
@@ -92,16 +98,15 @@ impl Hold {
         let found = PAYER.with(|statement| {
             let rows = statement.rows(session, &[hold_id.into()]);
             rows.first().map(|row| {
-                let payer = Payer {
-                    agent_id: row.get(1),
-                    task_id: row.get(2),
-                    attempt: row.get(3),
-                };
-                (payer, row.required(4))
+                let mut columns = RowReader::of(&row);
+                (Payer::read(&mut columns), columns.required())
             })
         });
         let (payer, service_id) = found.ok_or_else(|| unknown(hold_id))?;
-        Ok((check_owner(&payer, acting)?, payer.work(service_id)))
+        Ok((
+            check_owner(session, hold_id, &payer, acting)?,
+            payer.work(service_id),
+        ))
     }
 
     /// In the order of lock_hold.sql.
@@ -115,11 +120,7 @@ impl Hold {
             budget_window_ids: columns.required(),
             amount: usd::required(&mut columns),
             status: columns.label(),
-            payer: Payer {
-                task_id: columns.optional(),
-                agent_id: columns.optional(),
-                attempt: columns.optional(),
-            },
+            payer: Payer::read(&mut columns),
             prices: columns
                 .optional()
                 .and_then(|JsonB(json)| Prices::from_json(&json)),
@@ -159,8 +160,25 @@ impl Hold {
 }
 
 /// The agent that acts on what it has set aside; `None` for an operator.
-fn check_owner(payer: &Payer, acting: Acting) -> Result<Option<Uuid>, Error> {
-    let agent = acting.on(payer.task_id)?;
+fn check_owner(
+    session: &Session,
+    hold_id: Uuid,
+    payer: &Payer,
+    acting: Acting,
+) -> Result<Option<Uuid>, Error> {
+    let agent = acting.on(payer.task_id);
+    let is_own = matches!(&agent, Ok(Some(id)) if payer.agent_id == Some(*id));
+    let is_foreign = || {
+        IN_PROJECT.with(|statement| {
+            statement
+                .rows(session, &[payer.project_id.into()])
+                .is_empty()
+        })
+    };
+    if !is_own && is_foreign() {
+        return Err(unknown(hold_id));
+    }
+    let agent = agent?;
     match agent.is_some() && agent != payer.agent_id {
         true => Err(Error::Forbidden("the hold belongs to another agent")),
         false => Ok(agent),

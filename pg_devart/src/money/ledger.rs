@@ -26,7 +26,8 @@ statement!(
         TEXTOID,
         UUIDOID,
         UUIDOID,
-        TEXTOID
+        TEXTOID,
+        UUIDOID
     ]
 );
 statement!(
@@ -49,7 +50,10 @@ statement!(
         TEXTOID,
         BOOLOID,
         NUMERICOID,
-        BOOLOID
+        BOOLOID,
+        UUIDOID,
+        UUIDOID,
+        JSONBOID
     ]
 );
 
@@ -92,6 +96,7 @@ impl Place<'_> {
             self.delegated_from.into(),
             entry.correction.map(|(corrects, _)| corrects).into(),
             entry.correction.map(|(_, why)| why).into(),
+            self.payer.project_id.into(),
         ];
         RECORD.with(|statement| statement.rows(session, &arguments));
     }
@@ -112,6 +117,7 @@ pub struct NewHold<'a> {
     pub dispatched: bool,
     /// For a model call, which the gateway settles.
     pub for_gateway: bool,
+    pub tags: Option<JsonB>,
     pub idempotency_key: Option<&'a str>,
 }
 
@@ -136,6 +142,9 @@ impl Place<'_> {
             hold.dispatched.into(),
             hold.most.map(usd::datum).into(),
             hold.for_gateway.into(),
+            self.payer.project_id.into(),
+            self.payer.key_id.into(),
+            hold.tags.into(),
         ];
         HOLD.with(|statement| {
             let rows = statement.rows(session, &arguments);

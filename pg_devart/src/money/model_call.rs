@@ -25,6 +25,12 @@ use crate::pg::subtransaction;
 const LOWERINGS: u32 = 3;
 
 statement!(UNUSED, include_str!("unused_holds.sql"), [UUIDOID, UUIDOID]);
+statement!(
+    MEMBER_BUDGET,
+    "select devart_private.member_budget(k.project_id, k.user_id)
+     from devart.gateway_keys k where k.id = $1",
+    [UUIDOID]
+);
 
 /// A request to hold money for a call of one model.
 struct Call<'a> {
@@ -36,12 +42,16 @@ struct Call<'a> {
     demand: Demand<'a>,
     prices: Prices,
     ttl_seconds: f64,
+    tags: Option<Value>,
 }
 
 impl Call<'_> {
     /// A refusal leaves no lock behind, since a fallback may come earlier in the lock order, and
     /// keeps the task's unused holds.
     fn reserve(&self) -> Result<Value, Error> {
+        if let Some(key_id) = self.payer.key_id {
+            MEMBER_BUDGET.with(|statement| statement.rows(self.session, &[key_id.into()]).len());
+        }
         let mut result = None;
         subtransaction::keep_if_some(|| {
             let answer = result.insert(self.reserve_highest_cap());
@@ -127,12 +137,13 @@ impl Call<'_> {
         }
     }
 
-    fn terms(&self) -> Terms<'static> {
+    fn terms(&self) -> Terms<'_> {
         Terms {
             ttl_seconds: self.ttl_seconds,
             follows_lease: false,
             dispatched: true,
             idempotency_key: None,
+            tags: self.tags.as_ref(),
         }
     }
 }
@@ -162,6 +173,8 @@ mod devart_private {
         most_output: Option<i32>,
         choices: Option<i32>,
         ttl_seconds: Option<f64>,
+        key_id: default!(Option<Uuid>, "NULL"),
+        tags: default!(Option<JsonB>, "NULL"),
     ) -> Result<JsonB, ErrorReport> {
         let service_id = given("service_id", service_id)?;
         let input_unit = given("input_unit", input_unit)?;
@@ -178,11 +191,8 @@ mod devart_private {
                 session,
                 service_id,
                 asked_id: given("asked_id", asked_id)?,
-                payer: Payer {
-                    agent_id,
-                    task_id,
-                    attempt,
-                },
+                payer: Payer::new(session, agent_id, key_id, task_id, attempt),
+                tags: tags.map(|JsonB(json)| json),
                 demand,
                 prices: prices::now(session, service_id).unwrap_or_default(),
                 ttl_seconds: given("ttl_seconds", ttl_seconds)?,

@@ -15,8 +15,14 @@ statement!(
     TASK,
     "select t.agent_id, t.attempt, t.lease_token, t.status = 'IN_PROGRESS'
      from devart.tasks t
-     where t.id = $1",
-    [UUIDOID]
+     where t.id = $1 and t.project_id = $2",
+    [UUIDOID, UUIDOID]
+);
+
+statement!(
+    PROJECT,
+    "select devart_private.project_of_payer($1, $2)",
+    [UUIDOID, UUIDOID]
 );
 
 /// Who has a task in hand.
@@ -39,14 +45,54 @@ statement!(
 );
 
 /// The agent, the task and the attempt that a charge is for, as far as there are any.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy)]
 pub struct Payer {
     pub agent_id: Option<Uuid>,
     pub task_id: Option<Uuid>,
     pub attempt: Option<i32>,
+    pub project_id: Uuid,
+    /// The gateway key that pays in place of an agent.
+    pub key_id: Option<Uuid>,
 }
 
 impl Payer {
+    /// A payer in the project of the agent or key, else of the task, else of the request.
+    pub fn new(
+        session: &Session,
+        agent_id: Option<Uuid>,
+        key_id: Option<Uuid>,
+        task_id: Option<Uuid>,
+        attempt: Option<i32>,
+    ) -> Self {
+        let project_id: Uuid = PROJECT.with(|statement| {
+            let rows = statement.rows(session, &[key_id.or(agent_id).into(), task_id.into()]);
+            rows.first().expect("a function gives a row").required(1)
+        });
+        Payer {
+            agent_id,
+            task_id,
+            attempt,
+            project_id,
+            key_id,
+        }
+    }
+
+    /// Reads the columns task, agent, attempt, project and key of a hold.
+    pub fn read(columns: &mut RowReader) -> Self {
+        Payer {
+            task_id: columns.optional(),
+            agent_id: columns.optional(),
+            attempt: columns.optional(),
+            project_id: columns.required(),
+            key_id: columns.optional(),
+        }
+    }
+
+    /// The key or the agent.
+    pub fn id(&self) -> Option<Uuid> {
+        self.key_id.or(self.agent_id)
+    }
+
     /// What begins when the service is paid.
     pub fn work(&self, service_id: Uuid) -> Work {
         Work {
@@ -59,13 +105,13 @@ impl Payer {
 
     /// Raises 40001 when a budget applies by now that this transaction does not see.
     pub fn require_known_budgets(&self) {
-        isolation::require_same_by_now(BUDGETS, [self.agent_id, self.task_id]);
+        isolation::require_same_by_now(BUDGETS, [self.id(), self.task_id]);
     }
 
     /// What is left to spend on the service; `None` without a hard limit.
     pub fn left(&self, session: &Session, service_id: Uuid) -> Option<Decimal> {
         LEFT.with(|statement| {
-            let arguments = [service_id.into(), self.agent_id.into(), self.task_id.into()];
+            let arguments = [service_id.into(), self.id().into(), self.task_id.into()];
             let rows = statement.rows(session, &arguments);
             usd::optional(&mut RowReader::of(&rows.first()?))
         })
@@ -84,19 +130,17 @@ impl Payer {
         task_id: Option<Uuid>,
         lease_token: Option<Uuid>,
     ) -> Result<Self, Error> {
+        let payer = Self::new(session, agent, None, task_id, None);
         let Some(task_id) = task_id else {
             return match lease_token {
                 Some(_) => Err(Error::invalid("task_id", "must be given with lease_token")),
-                None => Ok(Payer {
-                    agent_id: agent,
-                    ..Payer::default()
-                }),
+                None => Ok(payer),
             };
         };
         retried::void_grants(session);
         isolation::require_same_by_now(IN_HAND, [Some(task_id), None]);
         TASK.with(|statement| {
-            let rows = statement.rows(session, &[task_id.into()]);
+            let rows = statement.rows(session, &[task_id.into(), payer.project_id.into()]);
             let task = rows.first();
             check_lease(task.as_ref(), lease_token)?;
             check_agent(task.as_ref(), agent)?;
@@ -104,8 +148,8 @@ impl Payer {
                 task.map_or((None, None), |task| (task.get(1), task.get(2)));
             Ok(Payer {
                 agent_id: agent.or(agent_of_task),
-                task_id: Some(task_id),
                 attempt,
+                ..payer
             })
         })
     }
@@ -127,11 +171,7 @@ impl Payer {
         let of_both = agent.zip(task_id);
         match of_both.and_then(|(agent, task_id)| earlier_attempt(session, agent, task_id)) {
             None => checked,
-            attempt => Ok(Payer {
-                agent_id: agent,
-                task_id,
-                attempt,
-            }),
+            attempt => Ok(Self::new(session, agent, None, task_id, attempt)),
         }
     }
 }

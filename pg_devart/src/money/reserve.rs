@@ -41,6 +41,8 @@ pub struct Terms<'a> {
     /// Whether the call can go out at once. Else nothing was spent when its time is up.
     pub dispatched: bool,
     pub idempotency_key: Option<&'a str>,
+    /// What cost reports group the call by.
+    pub tags: Option<&'a Value>,
 }
 
 /// Sets money aside for a call: `estimate_usd` US dollars, or what `usage` (units and quantities,
@@ -101,6 +103,8 @@ fn reserve_charge(
         let payer = Payer::check(session, agent, task_id, lease_token)?;
         // Before what was answered earlier: that was admitted.
         if let Some(stop) = stops::refusal(payer.work(service_id)) {
+            // A pause must not reveal another project's service.
+            candidate::chain(session, service_id, &payer)?;
             return Ok(JsonB(answer::stopped(&stop)));
         }
         let mut is_kept = true;
@@ -126,6 +130,7 @@ fn reserve_charge(
                 follows_lease: false,
                 dispatched,
                 idempotency_key: idempotency_key.as_deref(),
+                tags: None,
             };
             reserve_granted(ask, terms)
         })?;
@@ -140,7 +145,7 @@ fn reserve_charge(
 
 /// The refusal of a call that nobody can tell the cost of.
 fn no_estimate(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Value, Error> {
-    candidate::chain(session, service_id)?;
+    candidate::chain(session, service_id, payer)?;
     let remaining = payer.left(session, service_id);
     let prices = prices::now(session, service_id);
     Ok(answer::no_estimate(service_id, remaining, prices.as_ref()))
@@ -241,6 +246,7 @@ pub fn hold(ask: &Ask, admission: &Admission, terms: Terms) -> (Uuid, TimestampW
             dispatched: terms.dispatched,
             for_gateway: ask.purpose == Purpose::ModelCall,
             idempotency_key: terms.idempotency_key,
+            tags: terms.tags.cloned().map(JsonB),
         },
     )
 }
@@ -276,13 +282,10 @@ mod devart_private {
             follows_lease: true,
             dispatched: false,
             idempotency_key: None,
-        };
-        let payer = Payer {
-            agent_id,
-            task_id: Some(task_id),
-            attempt: None,
+            tags: None,
         };
         Ok(spi::connect(|session| {
+            let payer = Payer::new(session, agent_id, None, Some(task_id), None);
             let ask = Ask {
                 session,
                 service_id,
@@ -314,6 +317,7 @@ mod devart_private {
             follows_lease: false,
             dispatched: true,
             idempotency_key: None,
+            tags: None,
         };
         Ok(spi::connect(|session| {
             let payer = Payer::check(session, Some(agent_id), task_id, None)?;

@@ -13,7 +13,7 @@ statement!(
     TAKE,
     include_str!("take.sql"),
     [
-        UUIDOID, NUMERICOID, NUMERICOID, UUIDOID, UUIDOID, BOOLOID, BOOLOID, NUMERICOID
+        UUIDOID, NUMERICOID, NUMERICOID, UUIDOID, UUIDOID, BOOLOID, BOOLOID, NUMERICOID, UUIDOID
     ]
 );
 statement!(
@@ -84,11 +84,12 @@ pub fn on_condition(
             service_id.into(),
             usd::datum(deltas.spent).into(),
             usd::datum(deltas.held).into(),
-            payer.agent_id.into(),
+            payer.id().into(),
             payer.task_id.into(),
             conditions.looked.into(),
             conditions.waits.into(),
             conditions.share.map(usd::datum).into(),
+            payer.project_id.into(),
         ];
         let rows = statement.rows(session, &arguments);
         let row = rows.first()?;

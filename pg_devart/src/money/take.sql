@@ -2,10 +2,11 @@
 -- limit (what is free always is), and when nobody must be told. $6 false: only if nothing else has
 -- a say, so no substitute and no budget that may apply to agent $4 or task $5. $7: only while the
 -- service is not deferred. $8: only while all that is held is no more than this share of the limit,
--- so that no single agent has more; null: however much it is.
+-- so that no single agent has more; null: however much it is. $9: the project that pays. $4 can be
+-- a gateway key too.
 update devart.service_registry s
 set spent_usd = s.spent_usd + $2, held_usd = s.held_usd + $3
-where s.id = $1
+where s.id = $1 and devart_private.serves(s, $9)
   and (s.status = 'ACTIVE' or s.status = 'SUSPENDED' and $2 + $3 = 0)
   and (not $7 or s.deferred_until is null or s.deferred_until <= clock_timestamp())
   and s.window_end > clock_timestamp()
@@ -19,11 +20,12 @@ where s.id = $1
   and ($6 or (
       s.substitute_service_id is null
       and ($4 is null or not exists (
-          select from devart.budgets b where b.scope = 'agent' and b.scope_id = $4))
+          select from devart.budgets b where b.scope in ('agent', 'key') and b.scope_id = $4))
+      and not exists (select from devart.budgets b where b.scope = 'total')
       and not exists (
           select from devart.budgets b
-          where b.scope = any (case when $4 is null and $5 is null
-              then '{total}'::devart.budget_scope[] else '{task,run,user,total}' end))
+          where b.project_id = $9 and b.scope = any (case when $4 is null and $5 is null
+              then '{project}'::devart.budget_scope[] else '{task,run,user,project}' end))
   ))
 returning
     s.window_id, s.spent_usd,

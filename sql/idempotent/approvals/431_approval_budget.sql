@@ -46,29 +46,46 @@ returns table (id uuid, acted_at timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select i.id, i.acted_at from devart_private.involved_in_task(p_approval) i
     union all
-    select b.scope_id, 'infinity' from devart.budgets b
+    select b.user_id, 'infinity' from devart.budgets b
     where b.scope = 'user' and b.id = any (devart_private.budgets_of(null, p_approval.subject_id))
 $$;
 
+drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
+
 -- Raises each hard limit that stands in the way of p_wait by what is missing, as people approved:
 -- in this window, as the next one has its own money. They are locked. (Who may approve is decided
--- in 421_approval_deciders.sql.)
-create or replace function devart_private.raise_budgets_for(p_wait devart_private.budget_waits)
+-- in 421_approval_deciders.sql.) Errors: 42501 a limit of the installation needs an admin's vote.
+create or replace function devart_private.raise_budgets_for(
+    p_wait devart_private.budget_waits, p_approval_id uuid
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_raise record;
+    v_is_one_of_several constant boolean := devart_private.has_several_projects();
 begin
     for v_raise in
-        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd,
+               b.scope = 'project' or b.scope = 'total' and v_is_one_of_several as needs_admin
         from devart.budgets b
         where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
           and b.hard_limit
         union all
         -- A suspension ends only with room for more than nothing.
-        select s.id, s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        select s.id,
+               s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd,
+               s.shared and v_is_one_of_several
         from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
     loop
+        if v_raise.usd > 0 and v_raise.needs_admin and not exists (
+            select from devart_private.votes_for(p_approval_id) v
+            -- The nil UUID is an operator.
+            where v.voter = '00000000-0000-0000-0000-000000000000'
+               or devart_private.role_in(devart.default_project(), v.voter) = 'admin'
+        ) then
+            raise exception 'Only an admin of the installation can raise the budget of the %.',
+                devart_private.limit_name(v_raise.id) using errcode = '42501';
+        end if;
         perform devart_private.raise_for_task(
             v_raise.id, p_wait.task_id, v_raise.usd, p_wait.needed_usd);
     end loop;
@@ -135,7 +152,7 @@ begin
             greatest((p_approval.detail ->> 'needed_usd')::numeric - v_wait.needed_usd, 0);
         v_wait.needed_usd := v_wait.needed_usd + v_headroom_usd;
         v_wait.call_usd := v_wait.call_usd + v_headroom_usd;
-        perform devart_private.raise_budgets_for(v_wait);
+        perform devart_private.raise_budgets_for(v_wait, p_approval.id);
     end if;
     if v_wait.needed_usd > coalesce(v_wait.call_usd, -1) then
         perform devart_private.grant_money(

@@ -55,3 +55,11 @@ comment on function devart.round_up_usd is
     'Rounds an amount up to a millionth of a dollar.';
 comment on function devart.my_budgets is
     'Returns the budgets that apply to the calling agent, with what remains of each.';
+comment on function devart.reads_shared_costs is
+    'Returns whether the caller may read the combined spending of all projects.';
+comment on function devart.set_member_budget is
+    'Sets the default budget of each member of the current project. For admins.';
+comment on function devart.share_service is
+    'Shares a service with all projects or with some. For admins of the installation.';
+comment on function devart.shared_services is
+    'Returns shared services with the spending of the current project. Used by service_status.';

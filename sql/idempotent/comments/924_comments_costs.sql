@@ -17,6 +17,8 @@ comment on function devart.gateway_token is
 comment on function devart.model_call_bodies is
     'Returns the stored request and response of a model call. Returns no row while the call runs, '
     'or if they were not stored or have expired.';
+comment on function devart.cost_report is
+    'Returns spending by project, user, key, model, month, day or tag.';
 comment on function devart.usage_by is
     'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
     'workflow, kind and unit.';

@@ -57,6 +57,10 @@ comment on column devart.approvals.voided_at is
 comment on column devart.audit_log.login is
     'The Postgres login used: authenticator for the API and PostgREST, devart_bridge_telegram for '
     'Telegram.';
+comment on column devart.budgets.from_default is
+    'Whether the budget follows the default for members of the project.';
+comment on column devart.budgets.user_id is
+    'The user of a user budget. Outside the project "default", scope_id is derived from it.';
 comment on column devart.budgets.raised_usd is
     'The part of budget_usd approved for single tasks in this period only.';
 comment on column devart.charges.kind is
@@ -94,6 +98,8 @@ comment on column devart.service_registry.held_usd is
     'Reserved in the current period.';
 comment on column devart.service_registry.raised_usd is
     'The part of budget_usd approved for single tasks in this period only.';
+comment on column devart.service_registry.shared_with is
+    'The projects that can use a shared service. Null means all.';
 comment on column devart.service_registry.spent_usd is
     'Spent in the current period.';
 comment on column devart.task_templates.position is

@@ -9,7 +9,8 @@ select
     case
         when char_length(n.name) <= 200 then n.name
         else left(n.name, 167) || ' ' || md5(n.name)
-    end as kind
+    end as kind,
+    t.project_id
 from devart.tasks t
 left join devart.task_templates k on k.id = t.template_id
 left join devart.workflows w on w.id = k.workflow_id

@@ -64,11 +64,11 @@ set search_path = pg_catalog, pg_temp as $$
             when t.spent_usd > 0 then round(ln(t.spent_usd::float8) / ln(1.05::float8)) else -999
         end,
         p_sign * count(*), p_sign * count(*) filter (where t.status = 'FAILED'),
-        p_sign * sum(t.spent_usd), p_sign * sum(t.wasted_usd)
+        p_sign * sum(t.spent_usd), p_sign * sum(t.wasted_usd), t.project_id
     from devart_private.task_totals t
     where t.task_id = any (p_task_ids)
-    group by 1, 2, 3
-    on conflict (day, kind, bucket) do update
+    group by 1, 2, 3, t.project_id
+    on conflict (project_id, day, kind, bucket) do update
         set tasks = d.tasks + excluded.tasks, failed = d.failed + excluded.failed,
             spent_usd = d.spent_usd + excluded.spent_usd,
             wasted_usd = d.wasted_usd + excluded.wasted_usd
@@ -85,8 +85,8 @@ begin
     join devart_private.task_totals t on t.task_id = c.task_id
     where t.is_folded
     having count(*) > 0;
-    insert into devart_private.task_totals as t (task_id, day, kind, spent_usd)
-    select c.task_id, c.day, c.kind, c.spent_usd
+    insert into devart_private.task_totals as t (task_id, day, kind, spent_usd, project_id)
+    select c.task_id, c.day, c.kind, c.spent_usd, c.project_id
     from devart_private.task_costs_between(p_after, p_to) c
     -- Values, not "exists", which may read the whole ledger once instead of a few of its rows.
     where (select k.task_id from devart_private.task_totals k where k.task_id = c.task_id)

@@ -1,6 +1,6 @@
 -- What people ask about costs. Answers come from sums of the ledger (642_cost_sums.sql,
 -- 644_task_totals.sql) and, for what these do not have yet, from the ledger itself; so they are
--- always exact. Days are those of UTC; null asks for any.
+-- always exact. Days are those of UTC; null asks for any. They cover the current project.
 
 -- Up to which id the sums go, for who reads the rest.
 create or replace function devart_private.summed_up_to()
@@ -28,13 +28,14 @@ declare
     v_none constant uuid := '00000000-0000-0000-0000-000000000000';
     v_from constant uuid := devart_private.summed_up_to();
     v_to constant uuid := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+    v_project_id constant uuid := devart.current_project();
 begin
     if not coalesce(usage_by.groups <@ '{day,service,agent,workflow,kind,unit}', false)
        or usage_by.groups = '{}' then
         perform devart_private.refuse_argument(
             'groups', 'must contain only day, service, agent, workflow, kind or unit');
     end if;
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -53,15 +54,19 @@ begin
         from (
             select d.*, null as unit, null::numeric as quantity from devart.usage_days d
             union all
-            select d.*, null, null from devart_private.usage_between(v_from, v_to) d
+            select d.*, null, null
+            from devart_private.usage_between(v_from, v_to, null, v_project_id) d
             union all
-            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.unit, d.quantity
+            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.project_id,
+                   d.unit, d.quantity
             from devart_private.unit_days d where 'unit' = any (usage_by.groups)
             union all
-            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.unit, d.quantity
-            from devart_private.units_between(v_from, v_to) d where 'unit' = any (usage_by.groups)
+            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.project_id,
+                   d.unit, d.quantity
+            from devart_private.units_between(v_from, v_to, null, v_project_id) d
+            where 'unit' = any (usage_by.groups)
         ) u
-        where u.day >= coalesce(usage_by.since, '-infinity')
+        where u.project_id = v_project_id and u.day >= coalesce(usage_by.since, '-infinity')
           and u.day <= coalesce(usage_by.until, 'infinity')
         group by 1, 2, 3, 4, 5, 6
     ) g;
@@ -73,7 +78,7 @@ select
     u.day, u.service_id, s.name as service, u.agent_id, a.name as agent, u.workflow_id,
     w.name as workflow, u.kind, u.unit, u.quantity, u.spent_usd, u.calls
 from devart.usage_by('{day,service,agent,workflow,kind,unit}') u
-left join devart.service_registry s on s.id = u.service_id
+left join devart.service_status s on s.id = u.service_id
 left join devart.agents a on a.id = u.agent_id
 left join devart.workflows w on w.id = u.workflow_id;
 
@@ -88,16 +93,18 @@ language sql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
     with charged as materialized (
         select c.* from devart_private.task_costs_between(
-            devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff') c
+            devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff',
+            devart.current_project()) c
     ), fresh as materialized (
         select c.* from charged c
         union all
-        select t.task_id, t.day, t.kind, 0 from devart_private.task_totals t
-        where t.task_id = any (array(
+        select t.task_id, t.day, t.kind, 0, t.project_id from devart_private.task_totals t
+        where t.project_id = (select devart.current_project()) and t.task_id = any (array(
             select r.task_id from devart_private.retried_tasks r
             except select c.task_id from charged c))
     ), known as (
-        select t.* from devart_private.task_totals t where not t.is_folded
+        select t.* from devart_private.task_totals t
+        where t.project_id = (select devart.current_project()) and not t.is_folded
         union all
         select t.* from fresh f join devart_private.task_totals t on t.task_id = f.task_id
         where t.is_folded
@@ -138,6 +145,7 @@ set search_path = pg_catalog, pg_temp as $$
                sum(d.spent_usd) as spent_usd, sum(d.wasted_usd) as wasted_usd
         from devart_private.task_cost_days d
         where d.day >= coalesce(p_since, '-infinity') and d.day <= coalesce(p_until, 'infinity')
+          and d.project_id = (select devart.current_project())
         group by d.kind, d.bucket
     )
     select c.kind, c.spent_usd / c.tasks, c.tasks, c.failed, c.spent_usd, c.wasted_usd
@@ -162,7 +170,7 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -199,7 +207,8 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(
+        (select t.project_id from devart.tasks t where t.id = task_costs.task_id)) then
         return;
     end if;
     return query

@@ -6,17 +6,17 @@
 create or replace view devart.service_windows with (security_invoker = true) as
 select
     s.id as service_id, s.name as service, s.status, s.budget_usd, s.held_usd,
-    case when s.window_end > now() then s.spent_usd else 0 end as spent_usd,
+    case when s.window_end <= now() then 0 else s.spent_usd end as spent_usd,
     case
-        when s.window_end > now() then nullif(s.window_end, 'infinity')
+        when s.window_end is null or s.window_end > now() then s.window_end
         -- The colon: as devart_private.zone, which readers may not call.
         else (date_trunc(s.period::text, now() at time zone (':' || s.time_zone))
               + ('1 ' || s.period)::interval) at time zone (':' || s.time_zone)
     end as window_end,
     case when f.hour is not null
         then greatest(f.hour, date_trunc('hour', now(), 'UTC') - interval '7 days') end as since,
-    case when s.deferred_until > now() then s.deferred_until end as deferred_until
-from devart.service_registry s
+    s.deferred_until
+from devart.service_status s
 left join lateral (
     select min(h.hour) as hour from devart.usage_hours h where h.service_id = s.id
 ) f on true;
@@ -30,13 +30,14 @@ with ends as (
            w.since <= date_trunc('hour', now(), 'UTC') - interval '7 days' as has_week
     from devart.service_windows w
 ), spent as (
-    select e.service_id, e.until, e.has_week, h.hour, h.spent_usd,
-           sum(h.spent_usd) over (partition by e.service_id)
+    select e.service_id, e.until, e.has_week, h.hour, sum(h.spent_usd) as spent_usd,
+           sum(sum(h.spent_usd)) over (partition by e.service_id)
                / greatest(extract(epoch from now() - e.since) / 3600, 1) as average_usd
     from ends e
     join devart.usage_hours h on h.service_id = e.service_id
     where h.hour >= date_trunc('hour', now(), 'UTC') - interval '7 days'
       and h.hour < date_trunc('hour', now(), 'UTC') + interval '1 hour'
+    group by e.service_id, e.since, e.until, e.has_week, h.hour
 ), hours as (
     select s.service_id, s.until, s.hour + n * interval '7 days' as hour, s.spent_usd
     from spent s cross join generate_series(1, 5) n

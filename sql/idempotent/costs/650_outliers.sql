@@ -1,17 +1,21 @@
--- Tasks that cost far more than others of their kind. What is usual is native:
+-- Tasks that cost far more than others of their kind in their project. What is usual is native:
 -- pg_devart/core/src/outlier.rs.
+
+drop function if exists
+    devart_private.ended_costs(text, devart_private.task_totals[]),
+    devart_private.judge_costs(text, boolean, devart_private.task_totals[]);
 
 -- What tasks of a kind have cost that ended in the last 30 days, the latest 10,000. p_live: those
 -- of which the totals do not know yet how they ended, or all that they cost.
 create or replace function devart_private.ended_costs(
-    p_kind text, p_live devart_private.task_totals[]
+    p_project_id uuid, p_kind text, p_live devart_private.task_totals[]
 )
 returns setof devart_private.task_totals language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select e.*
     from (
         select t.* from devart_private.task_totals t
-        where t.kind = p_kind and t.status is not null
+        where t.project_id = p_project_id and t.kind = p_kind and t.status is not null
           and t.task_id <> all (array(select l.task_id from unnest(p_live) l))
         union all
         select l.* from unnest(p_live) l where l.kind = p_kind
@@ -26,7 +30,7 @@ $$;
 -- unflagged stays so. Fewer than 20 say nothing yet, and are judged when there are more. Returns
 -- how many are new.
 create or replace function devart_private.judge_costs(
-    p_kind text, p_all boolean, p_live devart_private.task_totals[] default '{}'
+    p_project_id uuid, p_kind text, p_all boolean, p_live devart_private.task_totals[] default '{}'
 )
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -34,7 +38,7 @@ declare
     v_method constant text := devart_private.setting('outlier_method') #>> '{}';
     v_deviations constant numeric := devart_private.setting_number('outlier_detection_stddev');
     v_costs devart_private.task_totals[] := array(
-        select e from devart_private.ended_costs(p_kind, p_live) e);
+        select e from devart_private.ended_costs(p_project_id, p_kind, p_live) e);
     v_usual record;
     v_flagged uuid[];
 begin
@@ -50,9 +54,10 @@ begin
       and (p_all or not c.is_judged);
     with flagged as (
         insert into devart.task_flags as f (
-            task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd)
+            task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd,
+            project_id)
         select c.task_id, p_kind, c.spent_usd, cardinality(v_costs), v_method, v_deviations,
-               v_usual.center, v_usual.spread, v_usual.most
+               v_usual.center, v_usual.spread, v_usual.most, p_project_id
         from unnest(v_costs) c
         where c.spent_usd > v_usual.most and (p_all or not c.is_judged)
         on conflict (task_id) do update
@@ -65,7 +70,8 @@ begin
     )
     select array_agg(f.task_id) into v_flagged from flagged f;
     update devart_private.task_totals t set is_judged = true
-    where t.kind = p_kind and t.status is not null and not t.is_judged;
+    where t.project_id = p_project_id and t.kind = p_kind and t.status is not null
+      and not t.is_judged;
     perform devart_private.tell_of_outliers(p_kind, v_flagged);
     return coalesce(cardinality(v_flagged), 0);
 end
@@ -78,7 +84,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('costly_tasks', 'costly ' || md5(p_kind), jsonb_build_object(
         'task_kind', p_kind, 'tasks', cardinality(p_task_ids), 'task_id', f.task_id,
         'title', t.title, 'is_from_outside', coalesce(t.trust = 'external', false),
-        'cost_usd', f.cost_usd, 'usual_usd', f.usual_usd))
+        'cost_usd', f.cost_usd, 'usual_usd', f.usual_usd), f.project_id)
     from devart.task_flags f left join devart.tasks t on t.id = f.task_id
     where f.task_id = any (p_task_ids)
     order by f.cost_usd desc
@@ -132,19 +138,19 @@ begin
     if not found then
         return 0;
     end if;
-    select sum(devart_private.judge_costs(k.kind, false)) into v_count
+    select sum(devart_private.judge_costs(k.project_id, k.kind, false)) into v_count
     from (
-        select n.kind
+        select n.project_id, n.kind
         from (
-            select t.kind, min(t.ended_at) as since from devart_private.task_totals t
+            select t.project_id, t.kind, min(t.ended_at) as since from devart_private.task_totals t
             where t.status is not null and not t.is_judged
               and t.ended_at > now() - interval '30 days'
-            group by t.kind
+            group by t.project_id, t.kind
         ) n
         -- Those of which there are enough to say what is usual.
         where exists (
             select from devart_private.task_totals o
-            where o.kind = n.kind and o.status is not null
+            where o.project_id = n.project_id and o.kind = n.kind and o.status is not null
               and o.ended_at > now() - interval '30 days'
             offset 19)
         order by n.since limit p_kinds
@@ -162,6 +168,7 @@ create or replace function devart.flag_costly_tasks()
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id constant uuid := devart.current_project();
     v_live devart_private.task_totals[];
     v_count int;
 begin
@@ -169,12 +176,13 @@ begin
     v_live := array(
         select row(
             l.task_id, l.day, l.kind, l.spent_usd, l.wasted_usd, t.status,
-            coalesce(t.finished_at, now()), false, false)::devart_private.task_totals
+            coalesce(t.finished_at, now()), false, false, t.project_id)::devart_private.task_totals
         from devart_private.live_totals() l join devart.tasks t on t.id = l.task_id
         where t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
-    select sum(devart_private.judge_costs(k.kind, true, v_live)) into v_count
+    select sum(devart_private.judge_costs(v_project_id, k.kind, true, v_live)) into v_count
     from (
-        select t.kind from devart_private.task_totals t where t.status is not null
+        select t.kind from devart_private.task_totals t
+        where t.project_id = v_project_id and t.status is not null
         union
         select l.kind from unnest(v_live) l
     ) k;
@@ -197,7 +205,8 @@ begin
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
     perform devart_private.check_length('reason', unflag_task.reason, 1000);
-    select t.* into v_task from devart.tasks t where t.id = unflag_task.task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = unflag_task.task_id and devart_private.in_project(t.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', unflag_task.task_id), 'P0002');

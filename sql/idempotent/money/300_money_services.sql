@@ -52,6 +52,15 @@ begin
     if v_next is null then
         return new;
     end if;
+    if v_next <> new.id and not exists (
+        select from devart.service_registry s
+        where s.id = v_next
+          and (devart_private.serves(s, new.project_id) or s.shared and new.shared)
+    ) then
+        -- As the foreign key would, which does not tell projects apart.
+        raise exception 'No service has the id %.', v_next using errcode = '23503',
+            table = 'service_registry', constraint = 'service_registry_substitute_service_id_fkey';
+    end if;
     perform devart_private.take_lock(hashtext('devart substitutes'));
     -- Locked: who sees the services as they were before another writer fails with 40001.
     perform s.id from devart.service_registry s

@@ -76,12 +76,21 @@ returns devart_private.money_limit language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return row(
-        p_budget.id, p_budget.scope, p_budget.scope_id, p_budget.budget_usd, p_budget.period,
+        p_budget.id, p_budget.scope, coalesce(p_budget.user_id, p_budget.scope_id),
+        p_budget.budget_usd, p_budget.period,
         p_budget.time_zone, p_budget.hard_limit, p_budget.alert_thresholds, p_budget.window_id,
         p_budget.window_start, p_budget.window_end, p_budget.spent_usd, p_budget.held_usd,
         p_budget.alerted_percent, p_budget.next_alert_usd, null, null, null
     )::devart_private.money_limit;
 end
+$$;
+
+create or replace function devart_private.project_of_limit(p_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select s.project_id from devart.service_registry s where s.id = p_id
+    union all
+    select b.project_id from devart.budgets b where b.id = p_id
 $$;
 
 -- Writes the open window of a limit, and the status that follows from it. The row is locked.
@@ -163,9 +172,12 @@ set search_path = pg_catalog, pg_temp as $$
                 'substitute_service_id', p_limit.substitute_service_id,
                 'substitute', (select s.name from devart.service_registry s
                                where s.id = p_limit.substitute_service_id),
-                'agent', (select a.name from devart.agents a where a.id = p_agent_id))
+                'agent', (select a.name from devart.agents a
+                          where a.id = p_agent_id and a.project_id = p.id))
             else jsonb_build_object('budget_id', p_limit.id)
-        end)
+        end,
+        p.id)
+    from devart_private.project_of_limit(p_limit.id) p (id)
 $$;
 
 drop function if exists devart_private.limit_reached(devart_private.money_limit);
@@ -247,10 +259,11 @@ set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.granted_raises r
     where r.window_id = p_limit.window_id and r.voided_at is not null;
     insert into devart.budget_windows (
-        id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
+        id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end, project_id
     ) values (
         p_limit.window_id, p_limit.scope, p_limit.id, p_limit.budget_usd, p_limit.spent_usd,
-        p_limit.held_usd, p_limit.window_start, least(p_limit.window_end, clock_timestamp())
+        p_limit.held_usd, p_limit.window_start, least(p_limit.window_end, clock_timestamp()),
+        devart_private.project_of_limit(p_limit.id)
     )
 $$;
 

@@ -18,7 +18,9 @@ declare
 begin
     if v_percent = 100 or not p_service.hard_limit or (
         select count(*) < 2 from (
-            select from devart.agents a where a.status <> 'DEACTIVATED' limit 2) a
+            select from devart.agents a
+            where a.status <> 'DEACTIVATED' and devart_private.serves(p_service, a.project_id)
+            limit 2) a
     ) then
         return null;
     end if;

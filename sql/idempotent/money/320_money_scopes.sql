@@ -87,16 +87,39 @@ create or replace trigger budgets_before_total before insert or update of scope,
     on devart.budgets
     for each row when (new.scope = 'total') execute function devart_private.budgets_name_total();
 
+-- The project that pays: that of the agent or gateway key, else the task's, else the current one.
+create or replace function devart_private.project_of_payer(p_payer_id uuid, p_task_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    if p_payer_id is not null then
+        select a.project_id into v_id from devart.agents a where a.id = p_payer_id;
+        if not found then
+            select k.project_id into v_id from devart.gateway_keys k where k.id = p_payer_id;
+        end if;
+    end if;
+    if v_id is null and p_task_id is not null then
+        select t.project_id into v_id from devart.tasks t where t.id = p_task_id;
+    end if;
+    return coalesce(v_id, devart.current_project());
+end
+$$;
+
 -- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
 -- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
 -- a limit by creating children. An agent that names no task works on those that it has in hand: the
 -- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
--- always applies.
+-- and the project's always apply. p_agent_id can also be a gateway key's id: then the budgets of
+-- the key and of its owner apply.
 create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
 begin
     return (
         with recursive work (id, workflow_run_id, created_by) as (
@@ -116,6 +139,9 @@ begin
         scopes (scope, scope_id) as (
             select 'agent'::devart.budget_scope, p_agent_id
             union select 'total', '00000000-0000-0000-0000-000000000000'
+            union select 'project', v_project_id
+            union select 'key', p_agent_id
+            union select 'user', k.user_id from devart.gateway_keys k where k.id = p_agent_id
             union select 'task', p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
@@ -125,7 +151,9 @@ begin
             union select 'user', u from line l, unnest(l.creator_ids) u
         )
         select coalesce(array_agg(b.id order by b.id), '{}')
-        from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = s.scope_id
+        from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = case s.scope
+            when 'user' then devart_private.member_scope_id(v_project_id, s.scope_id)
+            else s.scope_id end
     );
 end
 $$;

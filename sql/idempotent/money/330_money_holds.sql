@@ -50,10 +50,11 @@ begin
     get diagnostics v_count = row_count;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from
+        kind, delegated_from, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from
+           h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from,
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.unhold(p_ids, false);
 
@@ -82,10 +83,11 @@ begin
     perform devart_private.lock_scopes_of_holds(p_ids);
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, reason
+        kind, delegated_from, reason, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.most_usd - h.amount_usd, 'hold', h.delegated_from, 'presumed'
+           h.agent_id, h.attempt, h.most_usd - h.amount_usd, 'hold', h.delegated_from, 'presumed',
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids) and h.most_usd > h.amount_usd;
     perform devart_private.unhold(p_ids, true);
     update devart.holds h
@@ -95,10 +97,11 @@ begin
     get diagnostics v_count = row_count;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, reason
+        kind, delegated_from, reason, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
+           h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed',
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.lose_model_calls(p_ids);
     perform devart_private.lose_tool_calls(p_ids);

@@ -158,11 +158,12 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        usage, kind, delegated_from, reason
+        usage, kind, delegated_from, reason, project_id, key_id, user_id, tags
     ) values (
         p_hold.service_id, p_hold.window_id, nullif(p_hold.budget_window_ids, '{}'), p_hold.id,
         p_hold.task_id, p_hold.agent_id, p_hold.attempt, p_more, p_usage, 'hold',
-        p_hold.delegated_from, 'extended'
+        p_hold.delegated_from, 'extended',
+        p_hold.project_id, p_hold.key_id, p_hold.user_id, p_hold.tags
     );
 end
 $$;

@@ -102,7 +102,7 @@ declare
     v_from timestamptz := coalesce(set_service_price.effective_from, clock_timestamp());
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.check_moment('effective_from', v_from);
     if set_service_price.unit is null then
         perform devart_private.refuse_argument('unit', 'must be given');
@@ -110,6 +110,7 @@ begin
     perform devart_private.check_price(
         set_service_price.usd_per_unit, set_service_price.above_units,
         set_service_price.usd_per_unit_above);
+    perform devart_private.require_service_manager(set_service_price.service_id);
     perform s.id from devart.service_registry s
     where s.id = set_service_price.service_id for key share;
     if not found then
@@ -175,7 +176,7 @@ declare
     v_to timestamptz := coalesce(end_service_price.effective_to, clock_timestamp());
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.check_moment('effective_to', v_to);
     v_price := devart_private.price_to_change(end_service_price.price_id);
     if v_price.effective_to < v_to then
@@ -216,7 +217,7 @@ declare
     v_from timestamptz;
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     if num_nonnulls(
         correct_service_price.usd_per_unit, correct_service_price.effective_from,
         correct_service_price.above_units, correct_service_price.usd_per_unit_above) = 0 then

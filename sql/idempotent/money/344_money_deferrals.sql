@@ -152,6 +152,8 @@ begin
     if not p_manages and not devart_private.works_with_service(p_service_id) then
         raise exception 'only supervisors and agents that work with this service may do this'
             using errcode = '42501';
+    elsif p_manages then
+        perform devart_private.require_service_manager(p_service_id);
     end if;
     select s.* into v_service from devart.service_registry s
     where s.id = p_service_id for no key update;
@@ -223,7 +225,8 @@ begin
         jsonb_build_object(
             'service_id', p_service.id, 'service', p_service.name,
             'since', v_run.began_at, 'until', v_run.held_until,
-            'reason', p_service.deferred_reason, 'actor', devart_private.actor()));
+            'reason', p_service.deferred_reason, 'actor', devart_private.actor()),
+        p_service.project_id);
 end
 $$;
 
@@ -256,6 +259,10 @@ begin
     end if;
     perform devart_private.check_moment('until', defer_service.until);
     v_service := devart_private.service_to_defer(defer_service.service_id, v_manages);
+    -- One project's agent does not hold up the others.
+    if not v_manages and v_service.shared and devart_private.has_several_projects() then
+        return devart_private.as_seen_by_project(v_service);
+    end if;
     v_until := least(defer_service.until, clock_timestamp() + v_longest);
     if v_until <= clock_timestamp() then
         v_until := null;

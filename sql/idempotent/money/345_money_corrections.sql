@@ -81,11 +81,13 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_charge devart.charges;
 begin
-    select c.* into v_charge from devart.charges c where c.id = p_charge_id;
+    select c.* into v_charge from devart.charges c
+    where c.id = p_charge_id and devart_private.in_project(c.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'charge_id', format('No charge has the id %s.', p_charge_id), 'P0002');
     end if;
+    perform devart_private.require_service_manager(v_charge.service_id);
     if v_charge.kind not in ('settle', 'overage') then
         perform devart_private.refuse_argument(
             'charge_id',
@@ -108,17 +110,19 @@ declare
 begin
     insert into devart.charges as a (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, corrects, reason
+        kind, delegated_from, corrects, reason, project_id, key_id, user_id, tags
     ) values (
         p_charge.service_id, p_charge.window_id, p_charge.budget_window_ids, p_charge.hold_id,
         p_charge.task_id, p_charge.agent_id, p_charge.attempt, p_by, 'adjustment',
-        p_charge.delegated_from, p_charge.id, p_reason
+        p_charge.delegated_from, p_charge.id, p_reason,
+        p_charge.project_id, p_charge.key_id, p_charge.user_id, p_charge.tags
     )
     returning a.id into v_id;
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), 'correct', 'charges', p_charge.id::text,
             jsonb_build_object('amount_usd', p_before),
-            jsonb_build_object('amount_usd', p_before + p_by, 'reason', p_reason));
+            jsonb_build_object('amount_usd', p_before + p_by, 'reason', p_reason),
+            p_charge.project_id);
     return v_id;
 end
 $$;

@@ -37,6 +37,8 @@ declare
     v_call_usd numeric := case when not p_never_started then v_needed_usd end;
     v_scope_id uuid;
     v_usage jsonb;
+    v_project_id uuid := devart_private.project_of_payer(null, p_task_id);
+    v_has_foreign_room boolean;
     v_wait devart_private.budget_waits;
 begin
     if v_call_usd is not null then
@@ -49,6 +51,10 @@ begin
     where not devart_private.has_prices(c.id, p_verdict -> 'usage') limit 1;
     v_scope_id := devart_private.scope_without_room(
         (p_verdict ->> 'scope_id')::uuid, p_agent_id, p_task_id, v_needed_usd, v_usage);
+    -- Room in a service that the project cannot use would wake the task again and again.
+    v_has_foreign_room := p_verdict ->> 'scope' = 'service' and exists (
+        select from devart_private.substitute_chain(v_service_id) c
+        where not devart_private.service_usable(c.id, v_project_id));
     -- With room everywhere, others gave money back just now; or the caller has a token for one
     -- task, and asked for more than such may have (share_of_agent): that, people must grant.
     insert into devart_private.budget_waits as w (
@@ -56,7 +62,8 @@ begin
     )
     values (p_task_id, coalesce(v_scope_id, (p_verdict ->> 'scope_id')::uuid), v_service_id,
             v_needed_usd, v_call_usd, p_agent_id,
-            v_scope_id is null and devart.my_task_id() is not null, v_usage)
+            v_scope_id is null and devart.my_task_id() is not null or v_has_foreign_room is true,
+            v_usage)
     on conflict (task_id) do update
         set scope_id = excluded.scope_id, service_id = excluded.service_id,
             needed_usd = excluded.needed_usd, call_usd = excluded.call_usd,

@@ -28,6 +28,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_service devart.service_registry;
 begin
+    perform devart_private.require_service_manager(p_service_id);
     perform devart_private.lock_services(array[p_service_id], true);
     select s.* into v_service from devart.service_registry s where s.id = p_service_id;
     if not found then
@@ -102,6 +103,7 @@ begin
         'budget_usd', (update_service.changes ->> 'budget_usd')::numeric, 1e21);
     perform devart_private.check_amount(
         'estimate_floor_usd', (update_service.changes ->> 'estimate_floor_usd')::numeric, 1e12);
+    perform devart_private.require_service_manager(update_service.service_id);
     if update_service.changes ? 'name' then
         -- By itself and first: the name is a key, and whoever writes one, be it the same again,
         -- waits for all who refer to the service.
@@ -140,10 +142,14 @@ declare
     v_budget devart.budgets;
 begin
     perform devart_private.require_admin('money');
-    select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b;
+    select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b
+    where devart_private.in_project(b.project_id)
+       or b.scope in ('project', 'total') and devart.installation_role() = 'admin';
     if not found then
         perform devart_private.refuse_argument(
             'budget_id', format('No budget has the id %s.', p_budget_id), 'P0002');
+    elsif v_budget.scope in ('project', 'total') then
+        perform devart_private.require_installation_admin('money');
     end if;
     return v_budget;
 end

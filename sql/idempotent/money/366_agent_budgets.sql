@@ -19,5 +19,6 @@ set search_path = pg_catalog, pg_temp as $$
         select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
                case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
     where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
+      and (b.scope <> 'total' or devart.reads_shared_costs())
     order by 5, b.id
 $$;

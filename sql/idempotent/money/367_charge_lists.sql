@@ -2,7 +2,7 @@
 
 -- Ids of the charges of a service that the caller may see, newest first: at most max_rows (1 to
 -- 1000), of those that come after the charge `before` in this list. What is null is not asked for.
--- Operators see all.
+-- In the current project.
 -- Errors: 22023 service_id is missing, or max_rows out of range.
 create or replace function devart.find_charges(
     service_id uuid, since timestamptz default null, until timestamptz default null,
@@ -16,7 +16,8 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
-    v_sees_all boolean := devart_private.sees_all();
+    v_project_id constant uuid := devart.current_project();
+    v_sees_all boolean := devart_private.sees_project(v_project_id);
     -- The list begins behind this place: a time and an id.
     v_at timestamptz := coalesce(find_charges.until, 'infinity');
     v_id uuid := '00000000-0000-0000-0000-000000000000';
@@ -28,13 +29,14 @@ begin
     if find_charges.before is not null then
         select p.at, p.id into v_at, v_id
         from devart.charges c, lateral (values (c.created_at, c.id), (v_at, v_id)) p (at, id)
-        where c.id = find_charges.before order by p.at, p.id limit 1;
+        where c.id = find_charges.before and c.project_id = v_project_id
+        order by p.at, p.id limit 1;
     end if;
     return query
     select c.id from devart.charges c
     -- A list, and all in the order: by the time alone Postgres would rather go through all charges
     -- until it has met enough of this service.
-    where c.service_id = any (array[find_charges.service_id])
+    where c.service_id = any (array[find_charges.service_id]) and c.project_id = v_project_id
       and (c.created_at, c.id) < (v_at, v_id)
       and c.created_at between coalesce(find_charges.since, '-infinity') and v_at
       and (v_sees_all or c.agent_id = v_me or c.task_id = v_only_task)

@@ -159,19 +159,32 @@ create policy holds_read on devart.holds for select to authenticated
 create policy holds_read_own on devart.holds for select to devart_agent
     using (agent_id = (select devart.my_agent_id()) or task_id = (select devart.my_task_id()));
 create policy budgets_read on devart.budgets for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null or (select devart.reads_all_costs()));
+create policy project on devart.budgets as restrictive for select to authenticated
+    using ((select devart.reads_all_costs()) or project_id = (select devart.current_project())
+        and (scope <> 'total' or (select devart.reads_shared_costs())));
 create policy budgets_create on devart.budgets for insert to authenticated
-    with check ((select devart.may_write('money', 'admin')));
+    with check ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budgets_edit on devart.budgets for update to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budgets_delete on devart.budgets for delete to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budget_windows_read on devart.budget_windows for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null or (select devart.reads_all_costs()));
+create policy project on devart.budget_windows as restrictive for select to authenticated
+    using ((select devart.reads_all_costs()) or project_id = (select devart.current_project())
+        and (scope not in ('service', 'total') or (select devart.reads_shared_costs())
+            or scope_id in (select s.id from devart.service_registry s)));
 create policy service_prices_read on devart.service_prices for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using (service_id in (select s.id from devart.service_status s));
 create policy service_prices_read_usable on devart.service_prices for select to devart_agent
-    using (service_id in (select s.id from devart.service_registry s));
+    using (service_id in (select s.id from devart.service_status s));
 
 -- models and their calls: changed by functions only
 create policy models_read on devart.models for select to authenticated
@@ -195,6 +208,10 @@ create policy usage_days_read on devart.usage_days for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy usage_hours_read on devart.usage_hours for select to authenticated
     using ((select devart.get_my_role()) is not null);
+-- The forecast of a shared service counts the same projects as the row that the caller sees.
+create policy project on devart.usage_hours as restrictive for select to authenticated
+    using (project_id = (select devart.current_project())
+        or service_id in (select s.id from devart.service_registry s where s.shared));
 create policy task_flags_read on devart.task_flags for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
@@ -232,7 +249,13 @@ create policy service_registry_read on devart.service_registry for select to aut
 create policy service_registry_create on devart.service_registry for insert to authenticated
     with check ((select devart.may_write('money', 'admin')));
 create policy service_registry_edit on devart.service_registry for update to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when shared then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
+create policy project on devart.service_registry as restrictive for select
+    to authenticated, devart_agent
+    using (case when shared then (select devart.reads_shared_costs())
+        else project_id = (select devart.current_project()) end);
 create policy service_registry_read_usable on devart.service_registry for select to devart_agent
     using (
         status <> 'DISABLED'
@@ -296,6 +319,7 @@ create policy agent_sandboxes_read_all on devart.agent_sandboxes for select to d
 create policy charges_read_all on devart.charges for select to devart_grafana using (true);
 create policy service_registry_read_all on devart.service_registry for select to devart_grafana
     using (true);
+create policy projects_read_all on devart.projects for select to devart_grafana using (true);
 create policy budgets_read_all on devart.budgets for select to devart_grafana using (true);
 create policy usage_days_read_all on devart.usage_days for select to devart_grafana using (true);
 create policy usage_hours_read_all on devart.usage_hours for select to devart_grafana using (true);

@@ -357,6 +357,10 @@ grant execute on function devart.add_model, devart.remove_model to authenticated
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
+grant execute on function devart.reads_shared_costs, devart.shared_services
+    to authenticated, devart_agent;
+grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
+    to authenticated;
 
 -- The gateway begins and finishes calls for callers whose key it presents, and reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;
@@ -411,6 +415,12 @@ grant select on devart.queue_depth, devart.agent_status_summary, devart.service_
     devart.usage_hours, devart.service_windows, devart.expected_hours, devart.spending_forecast,
     devart.knowledge_backlog
     to devart_grafana;
+grant execute on function devart.shared_services to devart_grafana;
+grant select (id, name) on devart.projects to devart_grafana;
+grant select (project_id) on
+    devart.agent_sandboxes, devart.agents, devart.budgets, devart.charges, devart.knowledge_base,
+    devart.model_calls, devart.service_registry, devart.task_flags, devart.tasks, devart.usage_days
+    to devart_grafana;
 grant select (day, service_id, kind, spent_usd) on devart.usage_days to devart_grafana;
 grant select (task_id, kind, cost_usd, tasks, usual_usd, most_usd, flagged_at, ended_at)
     on devart.task_flags to devart_grafana;
@@ -424,7 +434,7 @@ grant select (service_id, task_id, kind, amount_usd, created_at)
     on devart.charges to devart_grafana;
 grant select (id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
               substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
-              window_end, deferred_until)
+              window_end, deferred_until, shared)
     on devart.service_registry to devart_grafana;
 grant select (scope, scope_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;

@@ -14,19 +14,6 @@ select a.status, count(*) as agents, coalesce(sum(a.active_task_count), 0) as ac
 from devart.agents a
 group by a.status;
 
-create or replace view devart.service_status with (security_invoker = true) as
-select
-    s.id, s.name, s.description, s.status, s.budget_usd, s.period, s.time_zone, s.spent_usd,
-    s.held_usd,
-    case when s.budget_usd is not null
-        then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end as remaining_usd,
-    round(100 * s.spent_usd / nullif(s.budget_usd, 0), 1) as used_percent,
-    s.substitute_service_id, u.name as substitute_name, s.alert_thresholds, s.hard_limit,
-    s.created_at, s.window_start, nullif(s.window_end, 'infinity') as window_end,
-    case when s.deferred_until > now() then s.deferred_until end as deferred_until
-from devart.service_registry s
-left join devart.service_registry u on u.id = s.substitute_service_id;
-
 -- How far each run is: its templates by what became of them.
 create or replace view devart.workflow_run_progress with (security_invoker = true) as
 select

@@ -1,0 +1,69 @@
+-- Cost reports by project, user, key, model, month and tag.
+
+-- groups: any of project, user, key, model, month and day, and one tag:NAME. Columns that are not
+-- asked for are null. Grouping by project covers all projects for those who read all costs, unless
+-- all_projects is false. Errors: 22023, 42501 all_projects without that right.
+create or replace function devart.cost_report(
+    groups text[], since date default null, until date default null,
+    all_projects boolean default null
+)
+returns table (
+    project text, user_id uuid, email text, key_id uuid, key text, model text, month text, day date,
+    tag text, calls bigint, spent_usd numeric
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+declare
+    v_none constant uuid := '00000000-0000-0000-0000-000000000000';
+    v_tags constant text[] := array(select g from unnest(groups) g where g like 'tag:_%');
+    v_reads_all constant boolean := devart.reads_all_costs();
+    v_role constant devart.app_role := devart.get_my_role();
+    v_me constant uuid := devart.my_user_id();
+    v_project_id uuid := devart.current_project();
+begin
+    if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
+       or groups = '{}' then
+        perform devart_private.refuse_argument(
+            'groups', 'must contain only project, user, key, model, month, day and one tag:NAME');
+    elsif all_projects and not v_reads_all then
+        raise exception 'Only billing users and admins of the installation can read all projects.'
+            using errcode = '42501';
+    elsif v_role is null and not v_reads_all then
+        return;
+    end if;
+    -- A billing user without a role has no project of their own to report on.
+    if v_reads_all and coalesce(
+        all_projects, 'project' = any (groups) or v_me is not null and v_role is null) then
+        v_project_id := null;
+    end if;
+    return query
+    select p.name, g.user_id, u.email::text, g.key_id, k.name, s.name::text, g.month, g.day, g.tag,
+           g.calls, g.spent_usd
+    from (
+        select
+            case when 'project' = any (groups) then d.project_id end as project_id,
+            case when 'user' = any (groups) then nullif(d.user_id, v_none) end as user_id,
+            case when 'key' = any (groups) then nullif(d.key_id, v_none) end as key_id,
+            case when 'model' = any (groups) then d.service_id end as service_id,
+            case when 'month' = any (groups) then to_char(d.day::timestamp, 'YYYY-MM') end as month,
+            case when 'day' = any (groups) then d.day end as day,
+            d.tags ->> substr(v_tags[1], 5) as tag,
+            sum(d.calls)::bigint as calls, sum(d.spent_usd) as spent_usd
+        from (
+            select r.* from devart_private.report_days r
+            where v_project_id is null or r.project_id = v_project_id
+            union all
+            select r.* from devart_private.report_between(
+                devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff', null,
+                v_project_id) r
+        ) d
+        where d.day between coalesce(since, '-infinity') and coalesce(until, 'infinity')
+        group by 1, 2, 3, 4, 5, 6, 7
+    ) g
+    left join devart.projects p on p.id = g.project_id
+    left join auth.users u on u.id = g.user_id and (v_reads_all or v_role = 'admin' or u.id = v_me)
+    left join devart.gateway_keys k on k.id = g.key_id
+    left join devart.service_registry s on s.id = g.service_id
+    order by g.month, g.day, g.spent_usd desc, p.name, g.user_id, g.key_id, s.name, g.tag;
+end
+$$;
