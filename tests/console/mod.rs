@@ -52,6 +52,7 @@ files! {
     the_console_works_below_a_path: "base_path.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
+    a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
@@ -84,7 +85,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     settings.extend(runner.iter().flat_map(LocalRunner::settings));
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
-        "calls.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
+        "calls.test.mjs" | "keys.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
         "tools.test.mjs" => {
             let folder = browser::folder().display().to_string();
             let servers = format!("{folder}/tool_servers.json");

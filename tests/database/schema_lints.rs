@@ -41,7 +41,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.expected_hours devart.github_rules devart.holds devart.knowledge_backlog devart.knowledge_base
          devart.marketplace devart.marketplace_items devart.queue_depth devart.run_nodes devart.sandbox_uses devart.schedule_starts devart.schedules
          devart.model_calls devart.model_catalog devart.model_status devart.models
-         devart.gateways devart.model_health
+         devart.gateway_keys devart.gateways devart.model_health
          devart.service_accounts devart.service_prices devart.service_registry
          devart.service_status devart.service_usage devart.service_windows
          devart.spending_forecast devart.stops devart.stuck devart.system_settings
@@ -116,6 +116,13 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.sandbox_action",
         "puts its arguments into one text",
+    ),
+    (
+        DEFINER,
+        "devart.create_gateway_key devart.update_gateway_key devart.rotate_gateway_key
+         devart.revoke_gateway_key devart.list_gateway_keys devart.my_allowance
+         devart.request_allowance devart.store_personal_prompts",
+        "acts only for a key's owner or an admin; nobody may read secrets or write keys by hand",
     ),
     (
         DEFINER,

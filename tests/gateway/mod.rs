@@ -6,6 +6,7 @@ mod budgets;
 mod clients;
 mod crashes;
 mod health;
+mod keys;
 mod models;
 mod outcomes;
 mod record;

@@ -1,4 +1,5 @@
 //! Projects: several teams in one installation.
 
+mod gateway;
 mod members;
 mod sweep;

@@ -6,13 +6,13 @@ use anyhow::{Context, Result};
 pub use devart_mocks::provider::MockProvider;
 use devart_stack::ports;
 use serde_json::Value;
-use sqlx::PgExecutor;
+use sqlx::{AssertSqlSafe, PgExecutor};
 use uuid::Uuid;
 
 use super::database::Database;
 use super::http::Http;
 use super::wait::eventually;
-use super::{process_log, program};
+use super::{Caller, process_log, program};
 
 /// The key of the provider `mock`.
 pub const PROVIDER_KEY: &str = "the-key-of-the-mock-provider";
@@ -108,4 +108,20 @@ pub async fn add_model(executor: impl PgExecutor<'_>, name: &str, more: Value) -
              budget_usd numeric, fallback text)",
     );
     Ok(id.bind(name).bind(more).fetch_one(executor).await?)
+}
+
+/// The secret of a new gateway key of this user. `arguments`: those of `create_gateway_key`, as SQL.
+pub async fn create_key(db: &Database, user: Caller, arguments: &str) -> Result<String> {
+    let create = format!("select devart.create_gateway_key({arguments}) ->> 'api_key'");
+    let mut session = db.session_as(user).await?;
+    Ok(sqlx::query_scalar(AssertSqlSafe(create))
+        .fetch_one(&mut session)
+        .await?)
+}
+
+/// The names that `/v1/models` lists.
+pub async fn listed_models(client: &Http) -> Result<Vec<Value>> {
+    let list = client.get("/v1/models").await?.expect(200);
+    let models = list["data"].as_array().context("models")?;
+    Ok(models.iter().map(|it| it["id"].clone()).collect())
 }

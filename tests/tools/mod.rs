@@ -4,7 +4,9 @@ mod approvals;
 mod bad_input;
 mod crashes;
 mod functions;
+mod keys;
 mod money;
+mod projects;
 mod replay_misses;
 mod rules;
 

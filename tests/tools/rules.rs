@@ -4,7 +4,7 @@ use super::*;
 use crate::support::api::Api;
 use crate::support::cli;
 
-async fn listed(client: &Http) -> Result<Vec<Value>> {
+pub async fn listed(client: &Http) -> Result<Vec<Value>> {
     let list = rpc(client, "mail", "tools/list", json!({}))
         .await?
         .expect(200);

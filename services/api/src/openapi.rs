@@ -37,6 +37,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "sandboxes", description = "Isolated environments for untrusted code"),
         (name = "services", description = "Services that cost money"),
         (name = "models", description = "Models and their calls through the gateway"),
+        (name = "gateway keys", description = "Keys of users and applications for the gateway"),
         (name = "tools", description = "Tool servers, tool rules and tool calls"),
         (name = "analytics", description = "Costs, waste and forecasts"),
         (name = "approvals", description = "Requests that need a user's decision"),

@@ -12,9 +12,9 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
-    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
-    telegram, token, tool, user, whoami, why, workflow,
+    agent, approval, backup, budget, call, costs, github, key, knowledge, login, marketplace,
+    migrate, model, outbox, restore, sandbox, schedule, service, service_account, settings, stop,
+    task, telegram, token, tool, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -74,6 +74,9 @@ enum Command {
     /// The tools of MCP servers, and which of them need approval
     #[command(subcommand)]
     Tool(tool::Tool),
+    /// Gateway keys for yourself and for applications
+    #[command(subcommand)]
+    Key(key::Key),
     /// Register and manage agents
     #[command(subcommand)]
     Agent(Agent),
@@ -194,6 +197,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,
         Command::Tool(command) => tool::run(command).await,
+        Command::Key(command) => key::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Call(command) => call::run(command).await,
         Command::Model(command) => model::run(command).await,

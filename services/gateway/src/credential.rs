@@ -1,10 +1,12 @@
-//! The key that a client presents: an agent key, or a task token. The database checks it.
+//! The key that a client presents: a gateway key, an agent key or a task token. The database checks it.
 
 use axum::http::{HeaderMap, header};
 use devart_core::api_key::{self, Holder};
 use uuid::Uuid;
 
 use crate::error::GatewayError;
+
+const GATEWAY_KEY: &str = "dvk_";
 
 /// A well-formed key, as `devart_private.gateway_caller` takes it.
 pub struct Credential {
@@ -26,10 +28,11 @@ impl Credential {
         let credential = keys().find_map(Self::of_task_token);
         credential
             .or_else(|| keys().find_map(Self::of_agent_key))
+            .or_else(|| keys().find_map(Self::of_gateway_key))
             .ok_or_else(|| {
                 GatewayError::invalid_key(
-                    "The API key must be a devart agent key (dva_...) or a task token from \
-                     sdk.gateway(task) (dvg_...), not a provider's key.",
+                    "The API key must be a devart agent key (dva_...), a gateway key (dvk_...) or a \
+                     task token from sdk.gateway(task) (dvg_...), not a provider's key.",
                 )
             })
     }
@@ -52,10 +55,30 @@ impl Credential {
         })
     }
 
+    /// `dvk_<id, 12>_<secret, 32>`. Its `key_id` keeps the `dvk_`.
+    fn of_gateway_key(text: &str) -> Option<Self> {
+        let (id, _) = text.strip_prefix(GATEWAY_KEY)?.split_once('_')?;
+        Some(Self {
+            task_id: None,
+            key_id: Some(format!("{GATEWAY_KEY}{id}")),
+            secret: api_key::sha256(text),
+        })
+    }
+
+    fn is_gateway_key(&self) -> bool {
+        self.key_id
+            .as_ref()
+            .is_some_and(|it| it.starts_with(GATEWAY_KEY))
+    }
+
     /// The error for when the database does not accept it.
     pub fn rejected(&self) -> GatewayError {
         match self.task_id {
             Some(task_id) => GatewayError::lease_ended(task_id),
+            None if self.is_gateway_key() => GatewayError::invalid_key(
+                "The gateway key is unknown, expired or revoked, or its owner is no longer an \
+                 active member of the project. See `devart key list`.",
+            ),
             None => GatewayError::invalid_key(
                 "The agent key is unknown, expired or revoked, or its agent is deactivated.",
             ),

@@ -119,6 +119,8 @@ impl GatewayError {
             "provider_not_configured" => Self::unknown_provider(model, reason),
             "stopped" => forbidden("stopped"),
             "paused" => forbidden("paused"),
+            "project_archived" => forbidden("project_archived"),
+            "model_not_allowed" => forbidden("model_not_allowed"),
             "service_disabled" => forbidden("model_disabled"),
             "price_unknown" => {
                 let message = format!(
@@ -149,6 +151,7 @@ impl GatewayError {
             "total" => "the total budget".to_owned(),
             scope => format!("the {scope}'s budget"),
         };
+        let budget = refusal.budget.as_ref().unwrap_or(&budget);
         let period = match refusal.period.as_deref() {
             None | Some("none") => String::new(),
             Some(period) => format!(" per {period}"),
@@ -159,6 +162,7 @@ impl GatewayError {
             Some(_) => "The task waits for approval in the inbox.",
             None => "Raise the budget or wait until it resets.",
         };
+        let next = refusal.advice.as_deref().unwrap_or(next);
         let message = format!(
             "Over budget: {budget} (${limit}{period}) has ${left} left, and this call needs at \
              least ${needed} ({}). {next}",

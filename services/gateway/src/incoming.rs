@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use crate::credential::Credential;
 use crate::request::ModelRequest;
+use crate::tags::Tags;
 
 /// A request, and the parts of its head that are passed on.
 pub struct Call {
@@ -16,6 +17,7 @@ pub struct Call {
     pub request: Arc<ModelRequest>,
     pub query: Option<String>,
     pub headers: HeaderMap,
+    pub tags: Tags,
     /// The client says that it has sent this request before.
     pub is_retry: bool,
     /// The model that this call tests. Such a call has no key.

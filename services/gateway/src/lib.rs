@@ -28,6 +28,7 @@ mod settlement;
 mod sse;
 mod state;
 mod store;
+mod tags;
 mod tools;
 mod usage;
 mod wire;

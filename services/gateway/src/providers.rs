@@ -137,7 +137,7 @@ fn add_vendors(environment: &mut Environment) {
             continue;
         }
         // One of devart's own keys is there for a client of the gateway.
-        let is_vendors = |key: &&String| !key.starts_with("dva_") && !key.starts_with("dvg_");
+        let is_vendors = |key: &&String| !matches!(key.get(..4), Some("dva_" | "dvg_" | "dvk_"));
         if environment.contains_key(&key) {
             environment.insert(url, default_url.to_owned());
         } else if let Some(value) = environment.get(key_variable).filter(is_vendors).cloned() {

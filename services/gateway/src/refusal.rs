@@ -11,6 +11,10 @@ pub struct Refusal {
     pub code: String,
     pub reason: String,
     pub scope: String,
+    /// The budget that refused, in words, where its scope alone does not identify it.
+    pub budget: Option<String>,
+    /// What the caller can do about that budget.
+    pub advice: Option<String>,
     pub period: Option<String>,
     pub limit_usd: Option<Decimal>,
     pub remaining_usd: Option<Decimal>,

@@ -20,6 +20,7 @@ use crate::relay::error_message;
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::ModelTest;
+use crate::tags::Tags;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -111,6 +112,7 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
         request: Arc::new(ModelRequest::parse(endpoint, body.to_string().into())?),
         query: None,
         headers: HeaderMap::new(),
+        tags: Tags::new(),
         is_retry: false,
         test_of: Some(test.id),
     };

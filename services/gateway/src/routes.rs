@@ -18,11 +18,11 @@ use crate::credential::Credential;
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::Call;
-use crate::providers;
 use crate::relay::Whole;
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::Model;
+use crate::{providers, tags};
 
 pub const LARGEST_BODY: usize = 32 * 1024 * 1024;
 
@@ -69,7 +69,8 @@ async fn serve(
     };
     let request = body
         .unwrap_or_else(timed_out)
-        .and_then(|body| ModelRequest::parse(route, body));
+        .and_then(|body| ModelRequest::parse(route, body))
+        .and_then(|request| tags::of(&head.headers).map(|tags| (request, tags)));
     if let Err(error) = &request
         && route != Endpoint::CountTokens
     {
@@ -78,11 +79,13 @@ async fn serve(
             .record_refusal(&caller, route, None, error)
             .await;
     }
+    let (request, tags) = request?;
     // OpenAI's and Anthropic's libraries send this.
     let retries = head.headers.get("x-stainless-retry-count");
     let call = Call {
         caller,
-        request: Arc::new(request?),
+        request: Arc::new(request),
+        tags,
         is_retry: retries.is_some_and(|count| count != "0"),
         test_of: None,
         query: head.uri.query().map(str::to_owned),

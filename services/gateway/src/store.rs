@@ -106,8 +106,10 @@ impl Store {
         may_wait: bool,
     ) -> sqlx::Result<Verdict> {
         let (caller, request) = (&call.caller, &call.request);
-        let options =
-            json!({"tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of});
+        let options = json!({
+            "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
+            "tags": call.tags,
+        });
         let answer: Value = sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)
             .bind(&caller.key_id)

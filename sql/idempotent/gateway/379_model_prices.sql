@@ -25,6 +25,20 @@ set search_path = pg_catalog, pg_temp as $$
         escape '!'
 $$;
 
+-- Whether a gateway key's list of models or tools includes a name. Null includes all.
+create or replace function devart_private.is_listed(p_name text, p_patterns text[])
+returns boolean language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_patterns is null or p_name = any (p_patterns) then
+        return true;
+    end if;
+    return exists (
+        select from unnest(p_patterns) as p (pattern)
+        where devart_private.matches_model_pattern(p_name, p.pattern));
+end
+$$;
+
 -- The entries that catalog_entry can return for the names that match a pattern.
 create or replace function devart_private.catalog_matches(p_provider text, p_pattern text)
 returns setof devart.model_catalog language sql stable rows 20
@@ -209,7 +223,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_price record;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.load_model_catalog(coalesce(update_model_prices.catalog, '[]'));
     for v_price in select * from devart_private.model_price_differences() loop
         return query select v_price.model, v_price.unit,

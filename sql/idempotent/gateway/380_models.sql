@@ -28,8 +28,8 @@ select
     case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
         as last_error_at
 from devart.models m
-join devart.service_registry s on s.id = m.id
-left join devart.service_registry f on f.id = s.substitute_service_id
+join devart.service_status s on s.id = m.id
+left join devart.service_status f on f.id = s.substitute_service_id
 left join devart.model_health h on h.id = m.id
 cross join (
     select count(*) > 0 as is_online, array_remove(array_agg(distinct k.name), null) as providers
@@ -113,7 +113,7 @@ declare
     v_is_new boolean;
     v_changes jsonb;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     if add_model.name is null then
         perform devart_private.refuse_argument('name', 'is required');
     end if;
@@ -136,9 +136,7 @@ begin
             'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
-    insert into devart.service_registry (name) values (add_model.name)
-    on conflict on constraint service_registry_name_key do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = add_model.name;
+    v_id := devart_private.shared_service(add_model.name);
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
@@ -199,7 +197,7 @@ declare
         select s.id from devart.service_registry s join devart.models m on m.id = s.id
         where s.substitute_service_id = remove_model.model_id order by s.id);
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.lock_services(v_served || remove_model.model_id, true);
     delete from devart.models m where m.id = remove_model.model_id;
     if not found then

@@ -1,5 +1,6 @@
--- Who calls the gateway: an agent with its key, or a task with a token that lasts as long as its
--- lease. A token is derived from the lease, so nothing is stored and no sidecar holds a secret.
+-- Who calls the gateway: a gateway key, an agent with its key, or a task with a token that lasts as
+-- long as its lease. A token is derived from the lease, so nothing is stored and no sidecar holds a
+-- secret.
 
 create or replace function devart_private.gateway_token_secret(p_sealed_lease uuid)
 returns bytea language plpgsql stable
@@ -24,6 +25,7 @@ begin
         select from devart.tasks t
         where t.id = gateway_token.task_id and t.lease_token = v_sealed
           and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+          and devart_private.in_project(t.project_id)
     ) and (v_is_operator or devart.my_agent_id() is not null) then
         perform devart_private.refuse_argument(
             'lease_token', 'is not the current lease of the task', '55P03');
@@ -40,57 +42,110 @@ begin
 end
 $$;
 
--- Authenticates a task token (p_task_id and its secret) or an agent key (p_key_id and its SHA-256).
--- All nulls if it is not valid now. Locks the task, which comes first in the lock order.
-create or replace function devart_private.gateway_caller(
+-- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
+-- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
+-- owner. Locks the task, which comes first in the lock order.
+drop function if exists devart_private.gateway_caller(uuid, text, bytea);
+create function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea,
-    out agent_id uuid, out attempt int, out retry_count int
+    out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
+    out user_id uuid, out role devart.app_role, out models text[], out tools text[]
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_task_id is null then
-        select a.id into agent_id
+    if p_task_id is not null then
+        select t.project_id, t.agent_id, t.attempt, t.retry_count
+        into project_id, agent_id, attempt, retry_count
+        from devart.tasks t
+        where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.agent_id is not null
+          and t.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
+              devart_private.gateway_token_secret(t.lease_token), p_secret)
+        for no key update;
+    elsif starts_with(p_key_id, 'dvk_') then
+        select k.project_id, k.id, k.user_id, r.role, k.models, k.tools
+        into project_id, key_id, user_id, role, models, tools
+        from devart_private.gateway_key_secrets s
+        join devart.gateway_keys k on k.id = s.key_id
+        left join devart_private.role_in(k.project_id, k.user_id) as r (role) on true
+        where s.prefix = p_key_id and devart.constant_time_equals(s.key_sha256, p_secret)
+          and k.revoked_at is null and coalesce(least(k.expires_at, s.expires_at) > now(), true)
+          and (k.user_id is null or r.role is not null);
+    else
+        select a.project_id, a.id into project_id, agent_id
         from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
         where k.key_id = p_key_id and devart.constant_time_equals(k.key_sha256, p_secret)
           and k.revoked_at is null and coalesce(k.expires_at > now(), true)
           and a.status <> 'DEACTIVATED';
-        return;
     end if;
-    select t.agent_id, t.attempt, t.retry_count into agent_id, attempt, retry_count
-    from devart.tasks t
-    where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
-      and devart.constant_time_equals(devart_private.gateway_token_secret(t.lease_token), p_secret)
-    for no key update;
 end
 $$;
 
--- The model with this name, or else the longest pattern that matches it.
-create or replace function devart_private.model_id_for(p_name text)
-returns uuid language plpgsql stable
+-- Writes at most once a minute and never waits, so that calls do not queue on their key.
+create or replace function devart_private.note_key_use(p_key_id uuid)
+returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return coalesce(
+    perform from devart.gateway_keys k
+    where k.id = p_key_id and coalesce(k.last_used_at < now() - interval '1 minute', true)
+    for no key update skip locked;
+    if found then
+        update devart.gateway_keys k set last_used_at = now() where k.id = p_key_id;
+    end if;
+end
+$$;
+
+-- Why an archived project refuses a call, or null. An agent can finish its running tasks.
+create or replace function devart_private.archive_refusal(p_project_id uuid, p_agent_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_project_id = devart.default_project() then
+        return null;
+    end if;
+    return (
+        select format('the project "%s" is archived', p.name) from devart.projects p
+        where p.id = p_project_id and p.archived_at is not null and not exists (
+            select from devart.tasks t where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'));
+end
+$$;
+
+-- The model with this name, or else the longest pattern that matches it. Null if the project may
+-- not use that model: a broader pattern must not serve a model that is limited to other projects.
+drop function if exists devart_private.model_id_for(text);
+create or replace function devart_private.model_id_for(p_name text, p_project_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := coalesce(
         (select m.id from devart.service_registry s join devart.models m on m.id = s.id
          where s.name = p_name),
         (select m.id from devart.service_registry s join devart.models m on m.id = s.id
          where strpos(s.name, '*') > 0 and devart_private.matches_model_pattern(p_name, s.name)
          order by char_length(s.name) desc, s.name limit 1));
+begin
+    return case when devart_private.service_usable(v_id, p_project_id) then v_id end;
 end
 $$;
 
--- The models that are not disabled, with the catalog's matches of each pattern, as an array; or
--- only the one that serves p_name. Null if the caller's key is not valid.
+-- The models that the caller may call, with the catalog's matches of each pattern, as an array; or
+-- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's key
+-- is not valid.
 drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
     p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
 begin
-    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+    if v_caller.project_id is null then
         return null;
+    elsif devart_private.archive_refusal(v_caller.project_id, v_caller.agent_id) is not null then
+        return '[]';
     end if;
+    perform devart_private.note_key_use(v_caller.key_id);
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
             'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
@@ -99,9 +154,13 @@ begin
         from devart.models m join devart.service_registry s on s.id = m.id
         cross join lateral (
             select coalesce(p_name, s.name) as name
-            union all
+            union
             select c.model from devart_private.catalog_matches(m.provider, m.upstream) c
-            where p_name is null and strpos(m.upstream, '*') > 0) n
-        where s.status <> 'DISABLED' and devart_private.model_id_for(n.name) = m.id);
+            where p_name is null and strpos(m.upstream, '*') > 0
+            union
+            select unnest(v_caller.models) where p_name is null and strpos(s.name, '*') > 0) n
+        where s.status <> 'DISABLED' and (v_caller.key_id is null or strpos(n.name, '*') = 0)
+          and devart_private.is_listed(n.name, v_caller.models)
+          and devart_private.model_id_for(n.name, v_caller.project_id) = m.id);
 end
 $$;

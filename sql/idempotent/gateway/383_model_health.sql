@@ -53,7 +53,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_error text;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     select case m.health
         when 'no_gateway' then 'No gateway is running. Start devart-gateway.'
         when 'no_provider' then m.last_error end
@@ -113,6 +113,7 @@ create or replace function devart_private.note_model_health(p_call devart.model_
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_is_test constant boolean := p_call.agent_id is null and p_call.key_id is null;
     v_model record;
 begin
     select m.provider, h.is_working, f.failures into v_model
@@ -132,10 +133,14 @@ begin
             where f.provider = v_model.provider;
         end if;
     elsif p_call.error is not null then
+        -- Every project reads the model's health.
+        if not v_is_test and (select count(*) > 1 from devart.projects) then
+            p_call.error := devart_private.error_without_prompt(p_call.status_code, p_call.error);
+        end if;
         insert into devart.model_health as h (id, is_working, last_error, last_error_at)
         values (
             p_call.service_id,
-            case when p_call.agent_id is not null and (p_call.status_code in (400, 413, 422)
+            case when not v_is_test and (p_call.status_code in (400, 413, 422)
                 or p_call.status_code in (404, 429) and strpos(p_call.model_used, '*') > 0)
                 then null else false end,
             left(p_call.error, 1000), now())

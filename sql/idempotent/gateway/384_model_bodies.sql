@@ -1,6 +1,29 @@
 -- Requests and responses of model calls: storing them without repeating messages, reading them, and
 -- their retention.
 
+-- Whether the prompts, arguments and results of a gateway key are stored. True without a key.
+create or replace function devart_private.key_stores_prompts(p_key_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_key_id is null then
+        return true;
+    end if;
+    return exists (
+        select from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+        where k.id = p_key_id
+          and (k.store_prompts or k.user_id is not null and p.stores_personal_prompts));
+end
+$$;
+
+-- A provider's error, unless it is about an invalid request: those can quote the prompt.
+create or replace function devart_private.error_without_prompt(p_status_code int, p_error text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_status_code in (400, 413, 422)
+        then 'The provider rejected the request as invalid.' else p_error end
+$$;
+
 -- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
 -- first to last, so calls that share some cannot deadlock.
 create or replace function devart_private.store_chain(
@@ -43,7 +66,7 @@ set search_path = pg_catalog, pg_temp as $$
     select string_agg(c.content, ',' order by c.depth desc) from chain c
 $$;
 
--- The request and response of a model call, for a caller who may see the call; of a replayed call,
+-- The request and response of a model call, for a caller who may read prompts; of a replayed call,
 -- those of the original. The response is in the route's non-streamed format. known_messages: how
 -- many of the request's first messages an earlier call had already. No row while the call runs, if
 -- record_model_bodies was off, or after retention_days_model_bodies.
@@ -62,10 +85,11 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.service_id) as o (id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
     where c.id = model_call_bodies.call_id
-      and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
-           or devart.is_my_task(c.task_id));
+      and (devart_private.sees_project(c.project_id)
+               and (devart.reads_prompts() or c.user_id = devart.my_user_id())
+           or c.agent_id = devart.my_agent_id() or devart.is_my_task(c.task_id));
 end
 $$;
 

@@ -120,7 +120,8 @@ begin
         p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
         p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
         least(ceil(p_least * v_output_factor), 2147483647)::int,
-        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds);
+        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds,
+        p_call.key_id, p_call.tags);
     if v_prices is null or not (v_answer ->> 'admitted')::boolean then
         return v_answer;
     end if;

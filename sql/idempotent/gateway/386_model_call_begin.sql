@@ -65,11 +65,12 @@ begin
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms
+        duration_ms, project_id, tags
     ) values (
         p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
         p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
-        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0
+        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
+        p_call.project_id, p_call.tags
     )
     returning c.id into v_id;
     return jsonb_build_object(
@@ -93,7 +94,8 @@ set search_path = pg_catalog, pg_temp as $$
                 from devart.service_registry s where s.id = p_service_id
                 union all
                 select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
-                where b.id = any (devart_private.budgets_of(p_call.agent_id, p_call.task_id))) l
+                where b.id = any (devart_private.budgets_of(
+                    coalesce(p_call.key_id, p_call.agent_id), p_call.task_id))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
                 - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
 $$;
@@ -124,15 +126,16 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
-        p_call.request_digest, p_outcome, 0, p_error
+        p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
+        p_call.user_id, p_call.tags
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
-        perform devart_private.bound_refused_calls(v_id, p_call.agent_id);
+        perform devart_private.bound_refused_calls(v_id, coalesce(p_call.agent_id, p_call.key_id));
     end if;
 end
 $$;
@@ -169,6 +172,14 @@ begin
             union all
             select b.id, b.budget_usd, b.period from devart.budgets b) l
         where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
+    if v_answer ->> 'scope' in ('project', 'key')
+        or v_answer ->> 'scope' = 'user' and p_call.user_id is not null then
+        v_answer := v_answer || jsonb_build_object(
+            'budget',
+            'the budget of ' || devart_private.limit_name((v_answer ->> 'scope_id')::uuid),
+            'advice', case when v_answer ->> 'scope' = 'user' then
+                'Ask for more on the console''s Keys page, or run: devart key request USD' end);
+    end if;
     perform devart_private.record_unsent_call(p_call, 'refused', v_answer ->> 'reason');
     if p_call.task_id is null then
         return v_answer;
@@ -186,8 +197,8 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
--- p_options: tiers (the service tiers that it asks for), is_retry, and test_of (the model whose
--- test this is; it needs no key and has no fallback).
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, and test_of (the model
+-- whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -217,6 +228,7 @@ declare
     v_least int;
     v_most int;
     v_name text;
+    v_reason text;
     v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
@@ -227,13 +239,21 @@ declare
     v_refusal jsonb;
     v_has_unusable_fallback boolean := false;
 begin
-    if v_caller.agent_id is null then
+    if v_caller.project_id is null then
         perform from devart.model_health h
         where h.id = v_test_of and h.test_started_at is not null and h.test_result is null;
         if not found or p_task_id is not null then
             return '{"verdict": "refused", "code": "unauthenticated"}';
         end if;
+        -- The project "default" pays for a test, or else the first one that can use the model.
+        select coalesce(s.shared_with[1], s.project_id) into v_caller.project_id
+        from devart.service_registry s where s.id = v_test_of;
+        perform devart_private.enter_project(v_caller.project_id);
     end if;
+    v_call.project_id := v_caller.project_id;
+    v_call.key_id := v_caller.key_id;
+    v_call.user_id := v_caller.user_id;
+    v_call.tags := nullif(p_options -> 'tags', '{}');
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -250,8 +270,20 @@ begin
         end if;
     end if;
 
+    v_reason := devart_private.archive_refusal(v_call.project_id, v_call.agent_id);
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
+    elsif v_call.key_id is not null then
+        perform devart_private.note_key_use(v_call.key_id);
+        if not devart_private.is_listed(p_model, v_caller.models) then
+            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
+                'this key may call ' || coalesce(
+                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model'));
+        end if;
+    end if;
     v_model := devart_private.model_serving(
-        coalesce(v_test_of, devart_private.model_id_for(p_model)), p_model);
+        coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
     if v_model.id is null then
         return '{"verdict": "refused", "code": "model_not_found"}';
     end if;
@@ -310,16 +342,18 @@ begin
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
         end if;
-        v_model := devart_private.model_serving(v_fallbacks[1], p_model);
+        v_model := case when devart_private.service_usable(v_fallbacks[1], v_call.project_id)
+            then devart_private.model_serving(v_fallbacks[1], p_model) end;
     end loop;
 
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, output_cap
+        streamed, request_digest, output_cap, project_id, key_id, user_id, tags
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
-        (v_answer ->> 'output_cap')::int
+        (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
+        v_call.tags
     );
     return v_answer || jsonb_build_object(
         'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,

@@ -85,9 +85,11 @@ returns numeric language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
     v_call devart.model_calls;
+    v_is_stored boolean;
     v_day date;
     v_owner_id uuid;
     v_known int;
+    v_withheld text;
     v_settled jsonb;
 begin
     perform from devart.holds h where h.id = p_id for no key update;
@@ -97,9 +99,10 @@ begin
     end if;
 
     -- Before the settlement, which locks budgets that other calls wait for.
-    if devart_private.setting('record_model_bodies') = 'true' then
+    v_is_stored := devart_private.key_stores_prompts(v_call.key_id);
+    if v_is_stored and devart_private.setting('record_model_bodies') = 'true' then
         v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.service_id);
+        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.key_id, v_call.service_id);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
         insert into devart_private.model_bodies (
@@ -129,6 +132,14 @@ begin
     end if;
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
+    v_call.error := p_result ->> 'error';
+    if v_call.error is not null then
+        -- Every member reads the record.
+        select devart_private.error_without_prompt((p_result ->> 'status_code')::int, v_call.error)
+        into v_withheld from devart.projects p
+        where p.id = v_call.project_id and (not v_is_stored or p.prompt_role <> 'viewer');
+        v_call.error := coalesce(v_withheld, v_call.error);
+    end if;
     update devart.model_calls c
     set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
         usage = p_usage - 'billed_usd',
@@ -136,7 +147,7 @@ begin
         estimated = (p_result ->> 'estimated')::boolean,
         partly_priced = coalesce(v_settled ? 'unpriced', false),
         cut_by_cap = (p_result ->> 'cut_by_cap')::boolean,
-        status_code = (p_result ->> 'status_code')::int, error = p_result ->> 'error',
+        status_code = (p_result ->> 'status_code')::int, error = v_call.error,
         first_byte_ms = (p_result ->> 'first_byte_ms')::int,
         duration_ms = (p_result ->> 'duration_ms')::int
     where c.id = p_id

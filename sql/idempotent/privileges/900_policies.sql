@@ -132,13 +132,18 @@ create policy task_logs_read_own on devart.task_logs for select to devart_agent
 
 -- tools and their calls: changed by functions only
 create policy tool_servers_read on devart.tool_servers for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select s.id from devart.service_status s));
 create policy server_tools_read on devart.server_tools for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and server_id in (select s.id from devart.tool_servers s));
 create policy tool_rules_read on devart.tool_rules for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy tool_calls_read on devart.tool_calls for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and ((select devart.reads_prompts()) or user_id = (select devart.my_user_id())
+                -- Approvers must see the arguments.
+                or outcome = 'waiting'));
 create policy tool_calls_read_own on devart.tool_calls for select to devart_agent
     using (task_id is null and agent_id = (select devart.my_agent_id())
            or devart.is_my_task(task_id));
@@ -188,15 +193,20 @@ create policy service_prices_read_usable on devart.service_prices for select to 
 
 -- models and their calls: changed by functions only
 create policy models_read on devart.models for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select s.id from devart.service_status s));
 create policy model_catalog_read on devart.model_catalog for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_health_read on devart.model_health for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select m.id from devart.models m));
 create policy gateways_read on devart.gateways for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy gateways_read_by_agents on devart.gateways for select to devart_agent
     using ((select devart.my_agent_id()) is not null);
+create policy gateway_keys_read on devart.gateway_keys for select to authenticated
+    using ((select devart.get_my_role()) = 'admin' or (select devart.get_my_role()) is not null
+           and (user_id is null or user_id = (select devart.my_user_id())));
 create policy model_calls_read on devart.model_calls for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_calls_read_own on devart.model_calls for select to devart_agent

@@ -362,6 +362,14 @@ grant execute on function devart.reads_shared_costs, devart.shared_services
 grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
     to authenticated;
 
+-- Gateway keys
+grant select on devart.gateway_keys to authenticated;
+grant execute on function
+    devart.create_gateway_key, devart.update_gateway_key, devart.rotate_gateway_key,
+    devart.revoke_gateway_key, devart.list_gateway_keys, devart.my_allowance,
+    devart.request_allowance, devart.store_personal_prompts
+    to authenticated;
+
 -- The gateway begins and finishes calls for callers whose key it presents, and reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;
 revoke all on all functions in schema devart, devart_private from devart_gateway;
@@ -383,6 +391,7 @@ grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authe
 grant execute on function devart.begin_tool_call, devart.finish_tool_call to devart_agent;
 grant execute on function
     devart_private.report_tool_server, devart_private.gateway_tools,
+    devart_private.gateway_tool_servers,
     devart_private.begin_server_call, devart_private.finish_server_call
     to devart_gateway;
 

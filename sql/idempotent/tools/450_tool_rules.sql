@@ -10,7 +10,7 @@ from devart.tool_servers s
 join devart.server_tools t on t.server_id = s.id
 left join lateral (
     select u.action, u.pattern from devart.tool_rules u
-    where s.name || '/' || t.name
+    where u.project_id = (select devart.current_project()) and s.name || '/' || t.name
         like replace(replace(replace(u.pattern, '%', ' %'), '_', ' _'), '*', '%') escape ' '
     order by strpos(split_part(u.pattern, '/', 2), '*') = 0 desc,
         char_length(replace(split_part(u.pattern, '/', 2), '*', '')) desc,
@@ -19,7 +19,20 @@ left join lateral (
     limit 1
 ) r on true;
 
--- Adds a rule, or changes the action of the rule with this pattern.
+-- Errors: 22023.
+create or replace function devart_private.check_tool_pattern(p_field text, p_pattern text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_length(p_field, p_pattern, 200);
+    if coalesce(p_pattern, '') !~ '^[A-Za-z0-9_.*-]+/[^[:space:]]+$' then
+        perform devart_private.refuse_argument(
+            p_field, 'must have the form SERVER/TOOL, such as github/create_*');
+    end if;
+end
+$$;
+
+-- Adds a rule to the current project, or changes the action of the rule with this pattern.
 -- Errors: 22023 an invalid pattern or action, 42501 not an admin.
 create or replace function devart.set_tool_rule(pattern text, action text)
 returns devart.tool_rules language plpgsql security definer
@@ -28,11 +41,7 @@ declare
     v_rule devart.tool_rules;
 begin
     perform devart_private.require_admin('people');
-    perform devart_private.check_length('pattern', set_tool_rule.pattern, 200);
-    if coalesce(set_tool_rule.pattern, '') !~ '^[A-Za-z0-9_.*-]+/[^[:space:]]+$' then
-        perform devart_private.refuse_argument(
-            'pattern', 'must have the form SERVER/TOOL, such as github/create_*');
-    end if;
+    perform devart_private.check_tool_pattern('pattern', set_tool_rule.pattern);
     if coalesce(set_tool_rule.action, '') not in ('allow', 'ask', 'deny') then
         perform devart_private.refuse_argument('action', 'must be allow, ask or deny');
     end if;
@@ -50,7 +59,8 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin('people');
-    delete from devart.tool_rules r where r.id = delete_tool_rule.rule_id;
+    delete from devart.tool_rules r
+    where r.id = delete_tool_rule.rule_id and devart_private.in_project(r.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'rule_id', format('No tool rule has the id %s.', delete_tool_rule.rule_id), 'P0002');

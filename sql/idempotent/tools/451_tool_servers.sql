@@ -10,10 +10,7 @@ begin
     if v_id is not null then
         return v_id;
     end if;
-    insert into devart.service_registry (name, description)
-    values ('mcp:' || p_name, 'Tool server')
-    on conflict on constraint service_registry_name_key do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = 'mcp:' || p_name;
+    v_id := devart_private.shared_service('mcp:' || p_name, 'Tool server');
     if not devart_private.has_prices(v_id, '{"call": 1}') then
         perform devart_private.as_devart(
             'select to_jsonb(devart.set_service_price(($1 ->> 0)::uuid, ''call'', 0))',
@@ -55,6 +52,38 @@ begin
 end
 $$;
 
+-- Why a gateway key may not call a tool that its project allows, or null. p_role is its owner's.
+create or replace function devart_private.key_tool_refusal(
+    p_tools text[], p_role devart.app_role, p_tool text, p_effect devart.step_effect
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case
+        when not devart_private.is_listed(p_tool, p_tools) then 'this key may not call it.'
+        when p_role = 'viewer' and p_effect <> 'pure'
+            then 'a viewer''s key may call only read-only tools.' end;
+end
+$$;
+
+-- p_names without the servers that are limited to other projects; null if the caller's key is not
+-- valid. The first three arguments are those of gateway_caller.
+create or replace function devart_private.gateway_tool_servers(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_names text[]
+)
+returns text[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).project_id;
+begin
+    return case when v_project_id is not null then array(
+        select n.name from unnest(p_names) as n (name)
+        left join devart.tool_servers s on s.name = n.name
+        where s.id is null or devart_private.service_usable(s.id, v_project_id)
+        order by n.name) end;
+end
+$$;
+
 -- The names of the server's tools that the caller may use; null if its key is not valid. The first
 -- three arguments are those of gateway_caller. Only a task can wait for approval.
 create or replace function devart_private.gateway_tools(
@@ -62,13 +91,20 @@ create or replace function devart_private.gateway_tools(
 )
 returns text[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
 begin
-    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+    if v_caller.project_id is null then
         return null;
+    elsif devart_private.archive_refusal(v_caller.project_id, v_caller.agent_id) is not null then
+        return '{}';
     end if;
+    perform devart_private.enter_project(v_caller.project_id);
     return array(
-        select t.name from devart.tools t
-        where t.server = p_server
-          and (t.action = 'allow' or t.action = 'ask' and p_task_id is not null));
+        select t.name from devart.tools t join devart.tool_servers s on s.name = t.server
+        where t.server = p_server and devart_private.service_usable(s.id, v_caller.project_id)
+          and (t.action = 'allow' or t.action = 'ask' and p_task_id is not null)
+          and devart_private.key_tool_refusal(
+              v_caller.tools, v_caller.role, p_server || '/' || t.name, t.effect) is null);
 end
 $$;

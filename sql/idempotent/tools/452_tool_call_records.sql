@@ -36,7 +36,7 @@ begin
     p_call.abandoned := false;
     p_call.created_at := clock_timestamp();
     p_call.finished_at := case when p_outcome <> 'running' then p_call.created_at end;
-    if p_call.replay_of is not null
+    if p_call.replay_of is not null or not devart_private.key_stores_prompts(p_call.key_id)
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;

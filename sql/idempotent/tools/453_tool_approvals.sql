@@ -15,6 +15,7 @@ begin
             '%s %s [cut: the console shows all arguments; SHA-256 %s]', v_name,
             left(p_call.arguments, 60000), encode(sha256(v_request.action), 'hex')), 'UTF8');
     end if;
+    v_request.project_id := p_call.project_id;
     v_request.subject := 'command';
     v_request.subject_id := p_call.task_id;
     v_request.digest := sha256(v_request.action);

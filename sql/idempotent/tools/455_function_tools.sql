@@ -49,7 +49,8 @@ begin
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
     end if;
-    select t.id, t.agent_id, t.retry_count into v_call.task_id, v_call.agent_id, v_call.retry_count
+    select t.id, t.agent_id, t.retry_count, t.project_id
+    into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
     v_call.tool := tool;
     v_call.arguments := arguments;

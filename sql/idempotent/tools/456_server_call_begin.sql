@@ -50,7 +50,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_hold jsonb := devart_private.reserve_model_call(
         p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
-        0, 1, p_hold_seconds);
+        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
@@ -73,7 +73,7 @@ begin
 end
 $$;
 
--- Decides about a call. The first three arguments are those of gateway_caller. p_state has
+-- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one) and awaited_id (the call_id of an earlier verdict running).
 --
@@ -96,12 +96,19 @@ declare
     v_decision jsonb := '{"verdict": "run"}';
     v_problem text;
 begin
-    if v_caller.agent_id is null then
+    if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
     end if;
+    perform devart_private.enter_project(v_caller.project_id),
+        devart_private.note_key_use(v_caller.key_id);
     select s.id, s.untrusted, s.replay, t.effect, t.action into v_tool
     from devart.tools t join devart.tool_servers s on s.name = t.server
-    where t.server = p_server and t.name = p_tool;
+    where t.server = p_server and t.name = p_tool
+      and devart_private.service_usable(s.id, v_caller.project_id);
+    v_call.project_id := v_caller.project_id;
+    v_call.key_id := v_caller.key_id;
+    v_call.user_id := v_caller.user_id;
+    v_call.tags := nullif(p_state -> 'tags', '{}');
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -116,12 +123,20 @@ begin
         when v_tool.id is null then format('the server %s has no such tool.', p_server)
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
-            then 'it needs approval, and only a task can wait for that. Use a task''s gateway key.'
+            then 'it needs approval, and only a task can wait for that. Use a task''s token.'
         when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+    v_problem := coalesce(
+        devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.', v_problem,
+        devart_private.key_tool_refusal(
+            v_caller.tools, v_caller.role, p_server || '/' || p_tool, v_tool.effect));
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
         -- The server's tools may not have been reported yet.
-        return '{"verdict": "connect"}';
-    elsif v_problem is not null then
+        if devart_private.gateway_tool_servers(p_task_id, p_key_id, p_secret, array[p_server])
+            <> '{}' then
+            return '{"verdict": "connect"}';
+        end if;
+    end if;
+    if v_problem is not null then
         return devart_private.record_tool_call(v_call, 'refused', 'refused',
             format('The tool %s did not run: %s', v_call.tool, v_problem));
     end if;

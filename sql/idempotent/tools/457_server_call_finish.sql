@@ -38,7 +38,9 @@ begin
     -- A call that can safely run again needs no user, so its error is replayed like any other.
     set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
                        else p_outcome end,
-        result = case when c.arguments is not null then p_result end, error = left(p_error, 10000),
+        result = case when c.arguments is not null then p_result end,
+        error = case when c.key_id is not null and c.arguments is null and p_outcome = 'failed'
+            then 'The tool returned an error, which is not stored.' else left(p_error, 10000) end,
         abandoned = p_abandoned and p_outcome <> 'unknown', cost_usd = v_cost_usd,
         finished_at = clock_timestamp()
     where c.id = p_id and c.outcome in ('running', 'unknown')

@@ -48,6 +48,7 @@ const FURTHER_DOORS: &[&str] = &[
     "select devart.create_telegram_link_code()",
     "select devart.create_service_account('another', 'supervisor')",
     "select devart.rotate_service_key(id) from devart.service_accounts",
+    "select devart.create_gateway_key('another')",
     "select devart.register_agent('another')",
     "select devart.rotate_agent_key(id) from devart.agents",
 ];

@@ -388,6 +388,16 @@ pub const CALLS: &[(&str, &str)] = &[
             'service_id', s.id, 'scope_id', s.id, 'needed_usd', 1), false), 2)
         from devart.tool_servers s, devart.create_task('over budget') t"),
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'over budget'"),
+    // gateway keys
+    ("authenticated", "select devart.create_gateway_key('k', budget_usd => 1, models => '{*}', tools => '{s/t}')"),
+    ("authenticated", "select devart.update_gateway_key(k.id, '{\"budget_usd\": 2}'), devart.rotate_gateway_key(k.id)
+        from devart.list_gateway_keys() k"),
+    ("devart_owner", "select devart_private.gateway_tool_servers(null, s.prefix, s.key_sha256, '{s}')
+        from devart_private.gateway_key_secrets s"),
+    ("authenticated", "select devart.revoke_gateway_key(k.id) from devart.gateway_keys k"),
+    ("authenticated", "select devart.set_member_budget(1000), devart.store_personal_prompts(true)"),
+    ("authenticated", "select devart.request_allowance(1, 'why'), devart.my_allowance()"),
+    ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a where a.subject = 'allowance'"),
     // models
     ("authenticated", "select devart.add_model('gpt-4o'), devart.model_call_bodies('{agent}')"),
     ("service_role", "select devart.create_task('calls a model')"),

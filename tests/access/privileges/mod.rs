@@ -134,6 +134,9 @@ impl World {
              select id, id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where title = 'own';
              insert into devart_private.model_bodies (call_id, day, known_messages)
              select id, current_date, 0 from devart.model_calls;
+             insert into devart.gateway_keys (id, name, prefix, store_prompts)
+             select id, 'app', 'dvk_', true from devart.tasks where title = 'own';
+             update devart.projects set member_budget_usd = 1000;
              insert into devart.tool_servers select id, 's' from devart.service_registry;
              insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
              insert into devart.tool_rules select id, 's/t', 'ask' from devart.tasks where title = 'own';
@@ -605,6 +608,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "finish_model_test",
         "finish_server_call",
         "gateway_models",
+        "gateway_tool_servers",
         "gateway_tools",
         "is_ready",
         "note_client_left",

@@ -124,6 +124,14 @@ const SINGLE: &[(&str, &str)] = &[
          returning id::text",
     ),
     (
+        "{gateway_key}",
+        "select devart.create_gateway_key($1::uuid::text, true) ->> 'id'",
+    ),
+    (
+        "{member_budget}",
+        "select $1::uuid::text from devart.set_member_budget(1000)",
+    ),
+    (
         "{tool_rule}",
         "select id::text from devart.set_tool_rule('a/' || $1::uuid, 'ask')",
     ),

@@ -30,6 +30,7 @@ enum Scenario {
     Budget,
     Gateway,
     Tools,
+    Keys,
     Deferred,
     Backlog,
     Finished,
@@ -95,6 +96,9 @@ async fn main() -> Result<()> {
     if chosen(Scenario::Gateway) {
         let litellm = arguments.litellm.as_deref();
         scenarios::gateway::run(&cluster, arguments.seconds, litellm, &mut report).await?;
+    }
+    if chosen(Scenario::Keys) {
+        scenarios::gateway::keys::run(&cluster, arguments.seconds, &mut report).await?;
     }
     if chosen(Scenario::Tools) {
         scenarios::gateway::tools::run(&cluster, arguments.seconds, &mut report).await?;

@@ -35,6 +35,13 @@ const SENSIBLE: &[(&str, &str)] = &[
     ),
     ("finish_tool_call.result", "'1'"),
     ("approve_budget.approval_id", "<budget request.id>"),
+    // gateway keys
+    ("create_gateway_key.models", "'{*}'"),
+    ("create_gateway_key.tools", "'{a/*}'"),
+    ("update_gateway_key.key_id", "<gateway key.id>"),
+    ("update_gateway_key.changes", "'{\"budget_usd\": 6}'"),
+    ("rotate_gateway_key.key_id", "<gateway key.id>"),
+    ("revoke_gateway_key.key_id", "<gateway key.id>"),
     // models
     ("add_model.provider", "'openai'"),
     ("add_model.upstream", "'gpt-4o'"),

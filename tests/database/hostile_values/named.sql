@@ -9,6 +9,8 @@ with named (kind, thing) as (
     union all
     select 'model call', jsonb_build_object('id', c.id) from devart.model_calls c
     union all
+    select 'gateway key', jsonb_build_object('id', k.id) from devart.gateway_keys k
+    union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c

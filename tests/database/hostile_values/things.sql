@@ -142,6 +142,10 @@ select devart_private.park_task((devart.create_task('over budget')).id, null,
 from devart.service_registry s where s.name like 'named %';
 update devart_private.budget_waits set only_people = true where not only_people;
 
+-- Gateway keys
+select devart.create_gateway_key('named ' || n, true) from generate_series(1, 30) n;
+select devart.set_member_budget(1000);
+
 -- Models, and calls of them
 select devart.add_model('model ' || n, upstream => 'gpt-4o') from generate_series(1, 30) n;
 insert into devart.model_calls (

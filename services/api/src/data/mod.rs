@@ -13,6 +13,7 @@ pub mod budgets;
 pub mod claims;
 mod error;
 pub mod gateway;
+pub mod gateway_keys;
 pub mod github;
 pub mod holds;
 pub mod idempotency;

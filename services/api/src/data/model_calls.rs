@@ -12,7 +12,8 @@ macro_rules! call_columns {
          attempt, agent_id, (select a.name from devart.agents a where a.id = c.agent_id) as agent,
          route, model_asked, model_used, service_id, streamed, outcome::text as outcome, replayed,
          replay_of, usage, reasoning_tokens, cost_usd, estimated, partly_priced, output_cap,
-         cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at"
+         cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
+         (select k.name from devart.gateway_keys k where k.id = c.key_id) as key, tags"
     };
 }
 
@@ -46,6 +47,7 @@ pub async fn list(
     for (condition, id) in [
         (" and task_id = ", filter.task_id),
         (" and agent_id = ", filter.agent_id),
+        (" and key_id = ", filter.key_id),
         (" and service_id = ", filter.service_id),
     ] {
         if let Some(id) = id {

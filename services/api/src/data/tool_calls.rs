@@ -15,7 +15,7 @@ macro_rules! select_calls {
                  case when outcome = 'running' and server is null and not exists (
                      select from devart.tasks t
                      where t.id = c.task_id and t.attempt = c.attempt and t.status = 'IN_PROGRESS')
-                 then 'unknown' else outcome end as outcome, ",
+                 then 'unknown' else outcome end as outcome, key_id, ",
             $texts,
             " from devart.tool_calls c left join lateral (
                   select r.arguments, r.result from devart.tool_calls r

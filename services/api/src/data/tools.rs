@@ -7,12 +7,12 @@ use crate::model::tool::{NewToolRule, ToolCatalog, ToolRule};
 
 const SERVERS: &str = "
     select id, name, untrusted, replay, last_error, reported_at from devart.tool_servers
-    where id in (select id from devart.service_registry where status <> 'DISABLED')
+    where id in (select id from devart.service_status where status <> 'DISABLED')
     order by name";
 const TOOLS: &str = "
     select server, name, description, effect::text, action, rule from devart.tools
     where server in (
-        select s.name from devart.tool_servers s join devart.service_registry r on r.id = s.id
+        select s.name from devart.tool_servers s join devart.service_status r on r.id = s.id
         where r.status <> 'DISABLED')
     order by server, name";
 const RULES: &str =

@@ -14,6 +14,7 @@ pub mod budget;
 pub mod claim;
 pub mod delivery;
 pub mod gateway;
+pub mod gateway_key;
 pub mod github;
 pub mod history;
 pub mod hold;

@@ -37,10 +37,18 @@ pub struct ModelCall {
     pub task_id: Option<Uuid>,
     pub task_title: Option<String>,
     pub attempt: Option<i32>,
-    /// Null for the test of a model.
+    /// Null for the test of a model, and for a call with a gateway key.
     pub agent_id: Option<Uuid>,
     /// The agent's name.
     pub agent: Option<String>,
+    pub key_id: Option<Uuid>,
+    /// The gateway key's name, if you may see the key.
+    pub key: Option<String>,
+    /// The owner of a personal key.
+    pub user_id: Option<Uuid>,
+    /// From the header `x-devart-tags`.
+    #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
+    pub tags: Option<Value>,
     /// `chat`, `responses`, `messages` or `embeddings`.
     pub route: String,
     pub model_asked: String,
@@ -75,7 +83,7 @@ pub struct ModelCall {
 }
 
 /// A model call with its request and response. They are null while it runs, for a refusal, and if
-/// they were not recorded or have been deleted.
+/// they were not recorded, have been deleted, or your role may not read prompts.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ModelCallDetail {
     #[serde(flatten)]
@@ -98,6 +106,8 @@ pub struct ModelCallDetail {
 pub struct ModelCallFilter {
     pub task_id: Option<Uuid>,
     pub agent_id: Option<Uuid>,
+    /// The id of a gateway key.
+    pub key_id: Option<Uuid>,
     /// The id or name of the model that was used.
     #[serde(rename = "service_id")]
     #[param(value_type = Option<String>)]

@@ -90,6 +90,8 @@ pub struct ToolCall {
     pub task_id: Option<Uuid>,
     pub attempt: Option<i32>,
     pub agent_id: Option<Uuid>,
+    /// The gateway key that made the call.
+    pub key_id: Option<Uuid>,
     /// Null for a function tool.
     pub server: Option<String>,
     pub tool: String,

@@ -58,7 +58,8 @@ async fn list(
 
 /// Add or change a model
 ///
-/// Admins only. Provider and prices default to the catalog's; a model without a price is refused.
+/// Admins of the installation only.
+/// Provider and prices default to the catalog's; a model without a price is refused.
 #[utoipa::path(
     post, path = "/api/models", tag = "models", request_body = NewModel,
     responses((status = 201, body = Model), Problems),
@@ -71,7 +72,8 @@ async fn add(change: Change<NewModel>) -> ApiResult<Response> {
 
 /// Remove a model
 ///
-/// Admins only. Its service is disabled and keeps its ledger.
+/// Admins of the installation only.
+/// Its service is disabled and keeps its ledger.
 #[utoipa::path(
     delete, path = "/api/models/{id}", tag = "models",
     params(("id" = String, Path, description = "The model's id or name")),
@@ -89,7 +91,8 @@ async fn remove(model: ServiceRef, change: Change<NoBody>) -> ApiResult<Response
 
 /// Test a model
 ///
-/// Admins only. A gateway makes one small call, which is charged and has no fallback. The status is
+/// Admins of the installation only.
+/// A gateway makes one small call, which is charged and has no fallback. The status is
 /// 200 even if the model fails.
 #[utoipa::path(
     post, path = "/api/models/{id}/test", tag = "models",
@@ -117,7 +120,8 @@ async fn test(model: ServiceRef, session: Session) -> ApiResult<Json<ModelTest>>
 
 /// Update the prices of models
 ///
-/// Admins only. Copies the catalog's prices to all models, and keeps overrides.
+/// Admins of the installation only.
+/// Copies the catalog's prices to all models, and keeps overrides.
 #[utoipa::path(
     post, path = "/api/model-prices", tag = "models", request_body = PriceUpdate,
     responses((status = 200, body = PriceChanges), Problems),

@@ -11,6 +11,7 @@ pub mod broker;
 pub mod budgets;
 pub mod claims;
 pub mod gateway;
+pub mod gateway_keys;
 pub mod github;
 pub mod health;
 pub mod holds;

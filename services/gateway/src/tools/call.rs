@@ -15,6 +15,7 @@ use super::store::{CallState, Reply, Verdict};
 use crate::credential::Credential;
 use crate::error::GatewayError;
 use crate::state::Gateway;
+use crate::tags::Tags;
 
 const LARGEST_RESULT: usize = 8 * 1024 * 1024;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -28,6 +29,7 @@ pub struct Call {
     pub gateway: Arc<Gateway>,
     pub server: Arc<Server>,
     pub caller: Arc<Credential>,
+    pub tags: Tags,
     /// The agent continues a session of an earlier attempt instead of starting over.
     pub resumed: bool,
     /// Cancelled when the client stops waiting.
@@ -43,6 +45,7 @@ impl Call {
         let mut state = CallState {
             hold_seconds: self.gateway.store.hold_seconds,
             resumed: self.resumed,
+            tags: self.tags.clone(),
             ..CallState::default()
         };
         let error = loop {

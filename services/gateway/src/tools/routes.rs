@@ -27,6 +27,7 @@ use crate::credential::Credential;
 use crate::error::GatewayError;
 use crate::routes::{BODY_TIMEOUT, LARGEST_BODY, read_body};
 use crate::state::Gateway;
+use crate::tags;
 
 /// JSON-RPC's code for an error that the server defines.
 const SERVER_ERROR: i32 = -32000;
@@ -113,18 +114,17 @@ impl Proxy {
         if envelope.method == "notifications/cancelled" {
             self.cancellations.cancel(&key(&envelope.params.request_id));
         }
-        let server = self.servers.get(name);
-        // A call is authenticated in the transaction that admits it.
-        if envelope.method != "tools/call" || server.is_none() {
-            let known = self.store.offered_tools(&caller, "").await;
-            let known = known.map_err(|error| GatewayError::database(&error))?;
-            known.ok_or_else(|| caller.rejected())?;
-        }
+        let server = match self.servers.get(name) {
+            // A call is checked in the transaction that admits it.
+            Some(server) if envelope.method == "tools/call" => server,
+            _ => self.server_for(&caller, name).await?,
+        };
         let registration = self.cancellations.register(key(&envelope.id));
         let query = request.uri().query().unwrap_or_default();
         let call = Call {
             gateway: Arc::clone(&self.gateway),
-            server: Arc::clone(server.ok_or_else(|| self.unknown_server(name))?),
+            server: Arc::clone(server),
+            tags: tags::of(request.headers())?,
             resumed: query.split('&').any(|it| it == "resumed=true"),
             abandoned: registration.token.clone(),
             caller,
@@ -132,8 +132,24 @@ impl Proxy {
         speak_mcp(call, request).await
     }
 
-    fn unknown_server(&self, name: &str) -> GatewayError {
-        let names = Vec::from_iter(self.servers.keys().map(String::as_str)).join(", ");
+    /// Authenticates the caller. A server that is limited to other projects is unknown to it.
+    async fn server_for(
+        &self,
+        caller: &Credential,
+        name: &str,
+    ) -> Result<&Arc<Server>, GatewayError> {
+        let names = Vec::from_iter(self.servers.keys().cloned());
+        let usable = self.store.usable_servers(caller, names).await;
+        let usable = usable.map_err(|error| GatewayError::database(&error))?;
+        let usable = usable.ok_or_else(|| caller.rejected())?;
+        let server = self
+            .servers
+            .get(name)
+            .filter(|it| usable.contains(&it.name));
+        server.ok_or_else(|| Self::unknown_server(name, &usable.join(", ")))
+    }
+
+    fn unknown_server(name: &str, names: &str) -> GatewayError {
         let advice = match names.is_empty() {
             true => "Set GATEWAY_MCP_CONFIG to a file that lists it".to_owned(),
             false => format!("GATEWAY_MCP_CONFIG lists: {names}"),

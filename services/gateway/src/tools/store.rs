@@ -10,9 +10,11 @@ use uuid::Uuid;
 
 use super::config_file::ServerConfig;
 use crate::credential::Credential;
+use crate::tags::Tags;
 
 const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5)";
 const OFFERED: &str = "select devart_private.gateway_tools($1, $2, $3, $4)";
+const SERVERS: &str = "select devart_private.gateway_tool_servers($1, $2, $3, $4)";
 const BEGIN: &str = "select devart_private.begin_server_call($1, $2, $3, $4, $5, $6, $7)";
 const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5)";
 
@@ -21,6 +23,7 @@ const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $
 pub struct CallState {
     pub hold_seconds: f64,
     pub resumed: bool,
+    pub tags: Tags,
     pub connected: bool,
     pub connect_error: Option<String>,
     pub awaited_id: Option<Uuid>,
@@ -104,6 +107,21 @@ impl Store {
             .bind(&caller.key_id)
             .bind(&caller.secret[..])
             .bind(server)
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+    }
+
+    /// Those of these servers that the caller's project may use. `None` if its key is not valid.
+    pub async fn usable_servers(
+        &self,
+        caller: &Credential,
+        names: Vec<String>,
+    ) -> sqlx::Result<Option<Vec<String>>> {
+        sqlx::query_scalar(SERVERS)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(names)
             .fetch_one(OneTrip::Alone(&self.0))
             .await
     }

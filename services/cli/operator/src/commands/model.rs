@@ -11,6 +11,7 @@ use rust_decimal::Decimal;
 use serde_json::json;
 use sqlx::{Connection, PgConnection};
 
+use super::share::Share;
 use crate::remote::Remote;
 use crate::table::Format;
 use crate::{columns, lists, names};
@@ -40,6 +41,8 @@ pub enum Model {
         #[command(flatten)]
         format: Format,
     },
+    /// Choose which projects can use a model
+    Share(Share),
     /// Remove a model; its spending stays in the ledger
     Remove {
         /// The model's name
@@ -104,7 +107,10 @@ pub async fn run(command: Model) -> Result<()> {
     if let Model::List(format @ Format { json: true }) = command {
         return lists::MODELS.print(format, &json!({})).await.map(drop);
     }
-    if matches!(command, Model::Test { .. } | Model::UpdatePrices { .. }) {
+    if matches!(
+        command,
+        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_)
+    ) {
         return through_api::run(&Remote::to_change().await?, command).await;
     }
     let is_read_only = matches!(command, Model::List(_));
@@ -117,7 +123,9 @@ pub async fn run(command: Model) -> Result<()> {
         Model::Add(model) => add(db, &model).await?,
         Model::List(_) => list(db, None).await?,
         Model::Remove { name } => remove(db, &name).await?,
-        Model::Test { .. } | Model::UpdatePrices { .. } => unreachable!("these use the API"),
+        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) => {
+            unreachable!("these use the API")
+        }
     }
     connection.close().await.context("closing the connection")
 }
@@ -225,7 +233,7 @@ fn provider(text: &str) -> Result<String, &'static str> {
         .ok_or("expected a name such as ollama; its URL goes into GATEWAY_PROVIDER_<NAME>_URL")
 }
 
-fn usd(text: &str) -> Result<Decimal, &'static str> {
+pub(super) fn usd(text: &str) -> Result<Decimal, &'static str> {
     let amount = text.trim().trim_start_matches('$').parse::<Decimal>().ok();
     amount
         .filter(Decimal::is_sign_positive)

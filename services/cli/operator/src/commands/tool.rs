@@ -5,6 +5,7 @@ use clap::{Args, Subcommand};
 use devart_common::output::one_line;
 use serde_json::{Value, json};
 
+use super::share::Share;
 use crate::remote::Remote;
 use crate::table::{Column, Format, plain};
 
@@ -32,6 +33,8 @@ pub enum Tool {
     Deny(Pattern),
     /// Remove a rule
     Reset(Pattern),
+    /// Choose which projects can use a tool server
+    Share(Share),
 }
 
 /// Which tools.
@@ -55,6 +58,7 @@ pub async fn run(command: Tool) -> Result<()> {
         Tool::Ask(it) => set(&it.pattern, "ask").await,
         Tool::Deny(it) => set(&it.pattern, "deny").await,
         Tool::Reset(it) => reset(&it.pattern).await,
+        Tool::Share(share) => share.run(&Remote::to_change().await?, "mcp:").await,
     }
 }
 

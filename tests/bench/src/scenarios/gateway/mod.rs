@@ -2,6 +2,7 @@
 //! on: against `reserve_charge` plus `settle_charge` by SQL, and against LiteLLM.
 
 mod client;
+pub mod keys;
 mod servers;
 pub mod tools;
 

@@ -1,0 +1,58 @@
+//! The header `x-devart-tags`, by which cost reports group calls.
+
+use std::collections::BTreeMap;
+
+use axum::http::HeaderMap;
+
+use crate::error::GatewayError;
+
+const HEADER: &str = "x-devart-tags";
+const MOST_TAGS: usize = 10;
+const LONGEST_NAME: usize = 40;
+const LONGEST_VALUE: usize = 100;
+
+/// Names and their values.
+pub type Tags = BTreeMap<String, String>;
+
+/// Reads `NAME=VALUE` pairs, which are separated by commas or sent in several headers.
+pub fn of(headers: &HeaderMap) -> Result<Tags, GatewayError> {
+    let mut tags = Tags::new();
+    for header in headers.get_all(HEADER) {
+        let text = str::from_utf8(header.as_bytes()).map_err(|_| invalid("it is not UTF-8"))?;
+        for pair in text.split(',').filter(|it| !it.trim().is_empty()) {
+            let (name, value) = parse(pair)?;
+            if tags.insert(name.to_owned(), value.to_owned()).is_some() {
+                return Err(invalid(&format!("the tag {name} appears twice")));
+            }
+            if tags.len() > MOST_TAGS {
+                return Err(invalid(&format!(
+                    "a call can have at most {MOST_TAGS} tags"
+                )));
+            }
+        }
+    }
+    Ok(tags)
+}
+
+fn parse(pair: &str) -> Result<(&str, &str), GatewayError> {
+    let (name, value) = pair
+        .split_once('=')
+        .ok_or_else(|| invalid("each tag must be NAME=VALUE, such as customer=acme"))?;
+    let (name, value) = (name.trim(), value.trim());
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_.-".contains(it);
+    if !(1..=LONGEST_NAME).contains(&name.len()) || !name.chars().all(is_allowed) {
+        return Err(invalid(&format!(
+            "a name must be 1 to {LONGEST_NAME} ASCII letters, digits, dots, hyphens or underscores"
+        )));
+    }
+    if !(1..=LONGEST_VALUE).contains(&value.chars().count()) || value.contains(char::is_control) {
+        return Err(invalid(&format!(
+            "the value of {name} must be 1 to {LONGEST_VALUE} printable characters"
+        )));
+    }
+    Ok((name, value))
+}
+
+fn invalid(cause: &str) -> GatewayError {
+    GatewayError::invalid_request(format!("The header {HEADER} is invalid: {cause}."))
+}
