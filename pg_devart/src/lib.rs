@@ -20,6 +20,7 @@ mod marketplace;
 mod money;
 mod outliers;
 mod pg;
+mod projects;
 mod retired;
 mod row_reader;
 mod settings;

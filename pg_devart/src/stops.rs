@@ -16,6 +16,7 @@ pub use in_force::{InForce, Lines, Stop, current};
 
 use crate::error::Error;
 use crate::pg::spi::{self, statement};
+use crate::projects;
 
 statement!(
     SERVICES,
@@ -28,6 +29,8 @@ statement!(
 /// What is about to begin, as far as it is known.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Work {
+    /// `None`: that of the agent, the task or the run.
+    pub project: Option<Uuid>,
     pub agent: Option<Uuid>,
     /// Whose money is asked for, or that the task names. An agent with a service and no task spends
     /// for all tasks that it has in hand.
@@ -36,6 +39,19 @@ pub struct Work {
     pub task: Option<Uuid>,
     /// People set money aside for later: nothing is begun with it yet.
     pub is_promise: bool,
+}
+
+impl Work {
+    fn find_project(&self) -> Option<Uuid> {
+        self.project.or_else(|| {
+            spi::connect(|session| {
+                let of_agent = self.agent.and_then(|id| projects::of_agent(session, id));
+                of_agent
+                    .or_else(|| projects::of_task(session, self.task?))
+                    .or_else(|| projects::of_run(session, self.run?))
+            })
+        })
+    }
 }
 
 /// Why this may not begin. `None`: it may, unless a stop commits before this transaction does.
@@ -136,7 +152,7 @@ mod devart_private {
             service: service_id,
             run: run_id,
             task: task_id,
-            is_promise: false,
+            ..Work::default()
         };
         if let Err(error) = require_none(work) {
             error.raise();

@@ -1,4 +1,6 @@
 //! Projects: several teams in one installation.
 
 mod members;
+mod stops;
 mod sweep;
+mod tasks;

@@ -11,6 +11,7 @@ use serde_json::json;
 use super::start;
 use crate::support::broker::Queues;
 use crate::support::own_logins::OwnLogins;
+use crate::support::projects::Project;
 use crate::support::queue::create;
 
 const REFUSED: &str = "ACCESS_REFUSED";
@@ -36,7 +37,40 @@ async fn turned_away(url: &str) -> String {
 async fn agents_enter_with_keys_of_their_own_and_may_do_what_is_theirs() -> Result<()> {
     let own = OwnLogins::start().await?;
     an_agent_takes_what_its_lanes_invite_to_and_may_do_nothing_else(&own).await?;
+    a_project_has_queues_that_only_its_agents_read(&own).await?;
     only_agents_in_service_are_let_in_and_each_with_its_own_key(&own).await
+}
+
+async fn a_project_has_queues_that_only_its_agents_read(own: &OwnLogins) -> Result<()> {
+    const QUEUE: &str = "tasks.p.support.todo.a";
+    let project = Project::create(&own.db, "support").await?;
+    let agent = project.agent(&own.db, "triage", &["a"]).await?;
+    let heartbeat: serde_json::Value = sqlx::query_scalar("select devart.agent_heartbeat($1)")
+        .bind(agent.id)
+        .fetch_one(&own.db.owner)
+        .await?;
+    assert_eq!(heartbeat["queues"], json!(["tasks.p.support.todo", QUEUE]));
+    let member = project.member(&own.db, "supervisor").await?;
+    let task = json!({"title": "t", "required_capabilities": ["a"]});
+    let id = create(&mut own.db.session_as(member).await?, task).await?;
+    let operator = Queues::open(&own.broker.url()).await?;
+    operator.wait_for_count(QUEUE, 1).await;
+
+    let inside = connect(&own.url_for(&agent)).await?;
+    let outside = connect(&own.url_for(&own.db.agent(&["a"]).await?)).await?;
+    for (connection, queue) in [(&inside, "tasks.todo.a"), (&outside, QUEUE)] {
+        let said = refusal(connection, async |channel| {
+            let options = BasicGetOptions::default();
+            channel.basic_get(queue.into(), options).await.map(drop)
+        });
+        assert!(said.await.contains(REFUSED), "{queue}");
+    }
+    let channel = inside.create_channel().await?;
+    let message = channel.basic_get(QUEUE.into(), BasicGetOptions::default());
+    let message = message.await?.expect("a message");
+    let body: serde_json::Value = serde_json::from_slice(&message.delivery.data)?;
+    assert_eq!(body["task_id"], json!(id));
+    Ok(())
 }
 
 async fn an_agent_takes_what_its_lanes_invite_to_and_may_do_nothing_else(

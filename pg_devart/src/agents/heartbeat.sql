@@ -47,10 +47,4 @@ returning jsonb_build_object(
     'active_task_count', a.active_task_count,
     'stop', a.status = 'DEACTIVATED',
     'stops', devart_private.stops_of_agent(a.id),
-    'queues', (
-        select jsonb_agg(
-            'tasks.' || devart_private.task_routing_key(l.required_capabilities) order by l.id)
-        from devart_private.lanes l
-        where l.required_capabilities <@ a.capabilities
-    )
-)
+    'queues', -- heartbeat.rs adds the rest.

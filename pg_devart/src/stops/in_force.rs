@@ -1,6 +1,6 @@
 //! The stops in force, as sessions keep them until one comes or goes.
 
-use std::cell::RefCell;
+use std::cell::{LazyCell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 
@@ -13,6 +13,7 @@ use crate::pg::cached;
 use crate::pg::index::{Found, Index};
 use crate::pg::spi::{self, statement};
 use crate::pg::{labels, table_lock};
+use crate::projects;
 
 const STOPS: Index = Index {
     schema: c"devart",
@@ -38,6 +39,8 @@ pub struct Stop {
     pub scope: StopScope,
     /// `None` for everything.
     pub scope_id: Option<Uuid>,
+    /// `None` for all projects.
+    project_id: Option<Uuid>,
     reason: Option<String>,
 }
 
@@ -62,9 +65,9 @@ impl Stop {
         }
     }
 
-    fn names(&self, work: &Work) -> bool {
+    fn names(&self, work: &Work, project: impl Fn() -> Option<Uuid>) -> bool {
         let named = match self.scope {
-            StopScope::All => return true,
+            StopScope::All => return self.project_id.is_none() || self.project_id == project(),
             StopScope::Agent => work.agent,
             StopScope::Service => work.service,
             StopScope::Run => work.run,
@@ -108,6 +111,9 @@ fn read(found: &Found) -> Stop {
     Stop {
         scope: scope(found),
         scope_id: found.get(c"scope_id"),
+        project_id: projects::exist()
+            .then(|| found.get::<Uuid>(c"project_id"))
+            .flatten(),
         reason: found.get(c"reason"),
     }
 }
@@ -143,13 +149,17 @@ impl InForce {
 
     /// The stop that keeps this from beginning.
     pub fn refuses(&self, work: &Work) -> Option<&Stop> {
-        let named = || self.stops.iter().find(|stop| stop.names(work));
-        named().or_else(|| self.above(work))
+        self.naming(work).or_else(|| self.above(work))
     }
 
     /// Whether one names this itself, whatever it descends from.
     pub fn names(&self, work: &Work) -> bool {
-        self.stops.iter().any(|stop| stop.names(work))
+        self.naming(work).is_some()
+    }
+
+    fn naming(&self, work: &Work) -> Option<&Stop> {
+        let project = LazyCell::new(|| work.find_project());
+        self.stops.iter().find(|stop| stop.names(work, || *project))
     }
 
     /// The stop of a task or run that this descends from.

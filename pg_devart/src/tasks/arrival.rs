@@ -11,15 +11,15 @@ use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-use super::{estimate, request_digest, runnable, trust, waits};
+use super::{estimate, lanes, project, request_digest, runnable, trust, waits};
 use crate::error::Error;
 use crate::pg::clock;
 use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, statement};
-use crate::{caller, direct_writes};
+use crate::{caller, direct_writes, projects};
 
-/// The lane of tasks that require nothing; the first one that sql/incremental makes.
+/// The lane of the default project's tasks that require nothing.
 const GENERAL_LANE: i32 = 1;
 
 statement!(
@@ -35,6 +35,12 @@ statement!(
 );
 statement!(
     LANE,
+    "select c, devart_private.lane_of(c, p_project_id => $2)
+     from devart_private.canonical_capabilities($1) c",
+    [TEXTARRAYOID, UUIDOID]
+);
+statement!(
+    LANE_BEFORE_PROJECTS,
     "select c, devart_private.lane_of(c) from devart_private.canonical_capabilities($1) c",
     [TEXTARRAYOID]
 );
@@ -43,8 +49,8 @@ statement!(
 mod devart_private {
     use super::*;
 
-    /// Before insert on devart.tasks, for each row: gives it priority, lane, status, creator and
-    /// trust, and rounds its estimate up.
+    /// Before insert on devart.tasks, for each row: gives it project, priority, lane, status,
+    /// creator and trust, and rounds its estimate up.
     ///
     /// Errors: 22023 a time without sense, 55000 IN_PROGRESS without a lease, WAITING.
     #[pg_trigger]
@@ -56,8 +62,9 @@ mod devart_private {
         direct_writes::check(trigger);
         request_digest::fill_in(&mut row);
         estimate::round_up(&mut row);
+        let project = project::assign(trigger, &mut row);
         set_priority(trigger, &mut row);
-        set_lane(trigger, &mut row);
+        set_lane(trigger, &mut row, project);
         set_status(trigger, &mut row);
         set_creator(&mut row);
         trust::inherit(trigger, &mut row);
@@ -115,10 +122,11 @@ mod devart_private {
             Error::wrong_state("needs_approval", "cannot be turned off once it is set").raise();
         }
         estimate::round_up(&mut row);
+        project::check_edit(trigger, &row, &replaced);
         let required = |row: &NewRow| row.get::<Vec<String>>(c"required_capabilities");
         let changes_lane = required(&row) != required(&replaced);
         if changes_lane {
-            set_lane(trigger, &mut row);
+            set_lane(trigger, &mut row, project::of(&replaced));
         }
         if waits_for_a_worker(status_of(&row)) {
             let place = |row: &NewRow| {
@@ -224,24 +232,36 @@ fn priority_of(trigger: &PgTrigger, task_id: Uuid) -> Option<pg_sys::Oid> {
 }
 
 /// Sorts the capabilities, so that each set of them is one lane.
-fn set_lane(trigger: &PgTrigger, row: &mut NewRow) {
+fn set_lane(trigger: &PgTrigger, row: &mut NewRow, project: Uuid) {
     let required: Vec<String> = row.get(c"required_capabilities").unwrap_or_default();
-    if required.is_empty() {
-        row.set(c"lane_id", GENERAL_LANE);
+    if required.is_empty()
+        && let Some(lane) = general_lane(project)
+    {
+        row.set(c"lane_id", lane);
         return;
     }
-    let (sorted, lane) = spi::as_owner(trigger, || lane_of(required));
+    let (sorted, lane) = spi::as_owner(trigger, || lane_of(required, project));
     row.set(c"required_capabilities", sorted);
     row.set(c"lane_id", lane);
 }
 
-fn lane_of(required: Vec<String>) -> (Vec<String>, i32) {
+fn general_lane(project: Uuid) -> Option<i32> {
+    if project == projects::default() {
+        return Some(GENERAL_LANE);
+    }
+    let lanes = spi::connect(|session| lanes::of(session, project));
+    let general = lanes.iter().find(|lane| lane.required.is_empty());
+    general.map(|lane| lane.id)
+}
+
+fn lane_of(required: Vec<String>, project: Uuid) -> (Vec<String>, i32) {
     spi::connect(|session| {
-        LANE.with(|statement| {
-            let rows = statement.rows(session, &[required.into()]);
-            let row = rows.first().expect("a function in FROM gives one row");
-            (row.required(1), row.required(2))
-        })
+        let rows = match projects::exist() {
+            true => LANE.with(|it| it.rows(session, &[required.into(), project.into()])),
+            false => LANE_BEFORE_PROJECTS.with(|it| it.rows(session, &[required.into()])),
+        };
+        let row = rows.first().expect("a function in FROM gives one row");
+        (row.required(1), row.required(2))
     })
 }
 

@@ -21,7 +21,7 @@ use crate::pg::labels::Label;
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{self, Session, statement};
 use crate::pg::transition;
-use crate::{settings, wake};
+use crate::{projects, settings, wake};
 
 statement!(
     INVITE_NEW,
@@ -136,6 +136,7 @@ fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>) {
         next_mover::require(status.parse(), lease, || row.get(c"run_at"), || false);
         Event {
             task_id: row.required(c"id"),
+            project_id: projects::exist().then(|| row.required(c"project_id")),
             from: None,
             to: status.0,
             agent_id: row.get(c"agent_id"),
@@ -207,6 +208,7 @@ fn event_of(old: &NewRow, new: &NewRow, to: TaskStatus) -> Event {
     };
     Event {
         task_id: new.required(c"id"),
+        project_id: projects::exist().then(|| new.required(c"project_id")),
         from: Some(old.required::<Label>(c"status").0),
         to: new.required::<Label>(c"status").0,
         agent_id: new.get(c"agent_id").or_else(|| old.get(c"agent_id")),

@@ -6,6 +6,7 @@ use pgrx::datum::Uuid;
 
 use crate::error::Error;
 use crate::pg::spi::{Session, statement};
+use crate::projects;
 
 statement!(
     HOLDER,
@@ -16,9 +17,11 @@ statement!(
 /// Why a change that needed the lease found no task: it does not exist, is somebody else's, or the
 /// lease is not the current one.
 pub fn explain(session: &Session, task_id: Uuid, agent_id: Option<Uuid>) -> Error {
+    let project = projects::of_task(session, task_id);
+    let is_visible = agent_id.is_none_or(|agent| projects::of_agent(session, agent) == project);
     HOLDER.with(|statement| {
         let rows = statement.rows(session, &[task_id.into()]);
-        let Some(row) = rows.first() else {
+        let Some(row) = rows.first().filter(|_| is_visible) else {
             return Error::not_found("task_id", format!("No task has the id {task_id}."));
         };
         let holder: Option<Uuid> = row.get(2);

@@ -18,6 +18,7 @@ use crate::pg::clock;
 use crate::pg::index::{Found, Index, Key, Locked, Purpose, Scan};
 use crate::pg::labels;
 use crate::pg::spi::Session;
+use crate::projects;
 use crate::stops::{InForce, Lines, Work};
 
 /// The waiting tasks by lane, priority and the time at which they became ready.
@@ -258,6 +259,7 @@ fn is_stopped(found: &Found, search: &Search) -> bool {
     }
     let task: Uuid = found.required(c"id");
     let own = Work {
+        project: Some(projects::of_found(found)),
         service: found.get(c"service_id"),
         run: found.get(c"workflow_run_id"),
         task: Some(task),

@@ -13,7 +13,7 @@ use crate::error::given;
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, Session, statement};
 use crate::row_reader::RowReader;
-use crate::stops;
+use crate::{projects, stops};
 
 statement!(
     START,
@@ -85,6 +85,9 @@ hands_out_tasks! {
 fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
     if worker.stops.is_empty() {
         return false;
+    }
+    if projects::of_task(session, task_id) != Some(worker.project_id) {
+        return true;
     }
     let (service, run) = LOCK.with(|statement| {
         let rows = statement.rows(session, &[task_id.into()]);

@@ -5,28 +5,24 @@ use std::rc::Rc;
 use devart_core::capabilities;
 use pgrx::datum::Uuid;
 
+use super::lanes::{self, Lane};
 use crate::caller::agent_status;
 use crate::error::Error;
-use crate::pg::cached;
-use crate::pg::index::{Index, Key, Purpose};
+use crate::pg::index::{Index, Key};
 use crate::pg::spi::Session;
-use crate::settings;
 use crate::stops::{self, InForce, Work};
+use crate::{projects, settings};
 
 const AGENTS: Index = Index {
     schema: c"devart",
     table: c"agents",
     name: c"agents_pkey",
 };
-const LANES: Index = Index {
-    schema: c"devart_private",
-    table: c"lanes",
-    name: c"lanes_pkey",
-};
 
 /// An agent in service.
 pub struct Worker {
     pub agent_id: Uuid,
+    pub project_id: Uuid,
     /// Lanes whose required capabilities the agent has.
     pub lanes: Vec<i32>,
     /// How long a claim lasts, in seconds.
@@ -47,6 +43,7 @@ impl Worker {
     pub fn work(&self, task: Option<Uuid>, service: Option<Uuid>, run: Option<Uuid>) -> Work {
         Work {
             agent: Some(self.agent_id),
+            project: Some(self.project_id),
             service,
             run,
             task,
@@ -61,43 +58,27 @@ impl Worker {
 /// [`Error::NotFound`] for no such agent, [`Error::Forbidden`] for one that is deactivated.
 pub fn load(session: &Session, agent_id: Uuid) -> Result<Worker, Error> {
     let agent = AGENTS.first_by_now(session, &[Key::equals(agent_id)], |found| {
-        (!agent_status::is_deactivated(found))
-            .then(|| found.required::<Vec<String>>(c"capabilities"))
+        (!agent_status::is_deactivated(found)).then(|| {
+            let capabilities: Vec<String> = found.required(c"capabilities");
+            (projects::of_found(found), capabilities)
+        })
     });
-    let capabilities = agent
+    let (project_id, capabilities) = agent
         .ok_or_else(|| Error::not_found("agent_id", format!("No agent has the id {agent_id}.")))?
         .ok_or(agent_status::DEACTIVATED)?;
     let settings = settings::current(session);
     Ok(Worker {
         agent_id,
-        lanes: lanes_for(session, &capabilities),
+        project_id,
+        lanes: lanes_for(session, project_id, &capabilities),
         lease_seconds: settings.lease_seconds,
         aging_us: settings.aging_us,
         stops: stops::current(),
     })
 }
 
-fn lanes_for(session: &Session, capabilities: &[String]) -> Vec<i32> {
-    let lanes = cached::get(session, &LANES, "lanes", read_lanes);
+fn lanes_for(session: &Session, project_id: Uuid, capabilities: &[String]) -> Vec<i32> {
+    let lanes = lanes::of(session, project_id);
     let can_serve = |lane: &&Lane| capabilities::serves(capabilities, &lane.required);
     lanes.iter().filter(can_serve).map(|lane| lane.id).collect()
-}
-
-struct Lane {
-    id: i32,
-    required: Vec<String>,
-}
-
-fn read_lanes(session: &Session) -> Vec<Lane> {
-    LANES.scan(session, Purpose::Read, 0, |scan| {
-        scan.seek(&[]);
-        let mut lanes = Vec::new();
-        while let Some(lane) = scan.next() {
-            lanes.push(Lane {
-                id: lane.required(c"id"),
-                required: lane.required(c"required_capabilities"),
-            });
-        }
-        lanes
-    })
 }

@@ -40,7 +40,7 @@ $$;
 
 -- Registers an agent. Returns its row and its first API key, which is shown this once.
 -- Errors: 23505 the name is taken, 23514 invalid name or capabilities, 22023 a capability is empty
--- or longer than 100 characters, or there are too many (check_new_lane), 42501.
+-- or longer than 100 characters, or there are too many (check_new_lane), 42501, 55000 archived.
 create or replace function devart.register_agent(
     name text, capabilities text[] default '{}', version text default null
 )
@@ -51,6 +51,7 @@ declare
 begin
     perform devart_private.lock_own_account();
     perform devart_private.require_giver_of_agent_keys();
+    perform devart_private.require_active_project(devart.current_project());
     insert into devart.agents as a (name, capabilities, version, created_by)
     values (register_agent.name,
             devart_private.canonical_capabilities(coalesce(register_agent.capabilities, '{}')),
@@ -66,7 +67,8 @@ create or replace function devart_private.agents_make_lanes()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.lane_of(array[c], 'capabilities') from unnest(new.capabilities) c;
+    perform devart_private.lane_of(array[c], 'capabilities', new.project_id)
+    from unnest(new.capabilities) c;
     return null;
 end
 $$;
@@ -78,7 +80,10 @@ create or replace function devart_private.require_agent(p_agent_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not exists (select from devart.agents a where a.id = p_agent_id) then
+    if not exists (
+        select from devart.agents a
+        where a.id = p_agent_id and devart_private.in_project(a.project_id)
+    ) then
         perform devart_private.refuse_argument(
             'agent_id', format('No agent has the id %s.', p_agent_id), 'P0002');
     end if;
@@ -108,7 +113,8 @@ begin
     perform devart_private.require_supervisor('agents');
     update devart_private.agent_api_keys k set revoked_at = now()
     where k.agent_id = revoke_agent_key.agent_id and k.key_id = revoke_agent_key.key_id
-      and k.revoked_at is null;
+      and k.revoked_at is null and devart_private.in_project(
+          (select a.project_id from devart.agents a where a.id = k.agent_id));
     if not found then
         perform devart_private.refuse_argument(
             'key_id', 'The agent has no active key with this id.', 'P0002');
@@ -154,7 +160,7 @@ begin
     returning a.* into v_agent;
     -- A lane of its own may be gone: nobody needed it.
     if set_agent_activation.active then
-        perform devart_private.lane_of(array[c], 'capabilities')
+        perform devart_private.lane_of(array[c], 'capabilities', v_agent.project_id)
         from unnest(v_agent.capabilities) c;
     elsif not set_agent_activation.active then
         perform devart_private.do_rows('take_tasks_back', array(

@@ -6,7 +6,7 @@ create or replace function devart.agent_keys(agent_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return null;
     end if;
     return (
@@ -18,7 +18,8 @@ begin
             '[]')
         from devart_private.agent_api_keys k
         where k.agent_id = agent_keys.agent_id and k.revoked_at is null
-          and coalesce(k.expires_at > now(), true));
+          and coalesce(k.expires_at > now(), true) and devart_private.in_project(
+              (select a.project_id from devart.agents a where a.id = k.agent_id)));
 end
 $$;
 
@@ -92,11 +93,12 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_today date := (now() at time zone 'UTC')::date;
 begin
     if cardinality(agent_activity.agent_ids) > 1000 then
         perform devart_private.refuse_argument('agent_ids', 'must contain at most 1000 ids');
-    elsif not devart_private.sees_all() then
+    elsif not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -112,7 +114,7 @@ begin
     left join spent s on s.agent_id = a.id
     left join running r on r.agent_id = a.id
     cross join lateral devart_private.work_of_agent(a.id, agent_activity.since) w
-    where a.id = any (agent_activity.agent_ids)
+    where a.id = any (agent_activity.agent_ids) and a.project_id = v_project_id
     order by a.id desc;
 end
 $$;

@@ -60,9 +60,10 @@ returns table (bridge text, kind text, payload jsonb, at timestamptz, state text
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
+    perform devart_private.visible_task(task_messages.task_id);
     return query
     select m.* from (
         select split_part(s.topic, '.', 1), a.kind, devart.readable_json(a.payload), a.created_at,
@@ -73,7 +74,7 @@ begin
         left join devart_private.outbox o on o.id = s.id::bigint
         where coalesce(
             a.payload ->> 'task_id', a.payload ->> 'subject_id', a.payload ->> 'scope_id'
-        ) = task_messages.task_id::text
+        ) = task_messages.task_id::text and devart_private.in_project(a.project_id)
         union all
         select 'rabbitmq', i.kind, jsonb_build_object('attempt', i.attempt), i.at, i.state
         from devart_private.invitations_to_task(task_messages.task_id) i

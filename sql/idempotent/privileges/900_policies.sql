@@ -130,6 +130,14 @@ create policy task_logs_read on devart.task_logs for select to authenticated
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
+-- These follow their task, whose policies apply in the subquery.
+create policy project on devart.task_dependencies as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+create policy project on devart.task_steps as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+create policy project on devart.task_logs as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+
 -- tools and their calls: changed by functions only
 create policy tool_servers_read on devart.tool_servers for select to authenticated
     using ((select devart.get_my_role()) is not null);
@@ -240,6 +248,8 @@ create policy service_accounts_read on devart.service_accounts for select to aut
 -- stops, alerts
 create policy alerts_read on devart.alerts for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.stops as restrictive to authenticated
+    using (project_id is null or project_id = (select devart.current_project()));
 create policy stops_read on devart.stops for select to authenticated
     using ((select devart.get_my_role()) is not null);
 

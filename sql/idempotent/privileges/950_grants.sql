@@ -69,7 +69,7 @@ grant select on
     to authenticated;
 grant insert (title, description, priority, payload, parent_task_id, service_id,
               required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-              traceparent, timeout_seconds, needs_approval, request_digest, status)
+              traceparent, timeout_seconds, needs_approval, request_digest, status, project_id)
     on devart.tasks to authenticated, devart_agent;
 -- Not run_at: it decides the status, whose history only update_task and its like may write.
 grant update (title, description, priority, payload, service_id, required_capabilities,

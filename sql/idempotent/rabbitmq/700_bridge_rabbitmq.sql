@@ -22,6 +22,40 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
+-- What the routing keys of a project begin with. With the longest project name and capabilities, a
+-- queue's name has 254 of the 255 bytes that RabbitMQ allows.
+create or replace function devart_private.routing_prefix(p_project_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_project_id = devart.default_project() then
+        return '';
+    end if;
+    return (select 'p.' || p.name || '.' from devart.projects p where p.id = p_project_id);
+end
+$$;
+
+-- Without a search_path, so that Postgres inlines it.
+create or replace function devart_private.lane_key(p_project_id uuid, p_capabilities text[])
+returns text language sql stable as $$
+    select devart_private.routing_prefix(p_project_id)
+        operator(pg_catalog.||) devart_private.task_routing_key(p_capabilities)
+$$;
+
+-- The queues of the lanes that an agent can serve, as a JSON array.
+create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_agg(
+            'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
+            order by l.id)
+        from devart_private.lanes l
+        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities);
+end
+$$;
+
 -- Whether anybody delivers messages about tasks. Asked once per statement, since it is usually the
 -- whole cost.
 create or replace function devart_private.task_messages_wanted()
@@ -39,8 +73,8 @@ begin
     select 'rabbitmq.task', jsonb_build_object(
         'kind', p_kind, 'task_id', t.id,
         'attempt', case p_kind when 'dead' then t.attempt else t.attempt + 1 end,
-        'title', t.title, 'priority', t.priority,
-        'routing_key', devart_private.task_routing_key(t.required_capabilities), 'run_at', t.run_at,
+        'title', t.title, 'priority', t.priority, 'run_at', t.run_at,
+        'routing_key', devart_private.lane_key(t.project_id, t.required_capabilities),
         'reason', case p_kind when 'dead' then t.last_error end, 'traceparent', t.traceparent,
         'trust', t.trust)
     from unnest(p_task_ids) with ordinality as u (task_id, place)
@@ -78,7 +112,7 @@ create or replace trigger tasks_after_edit_invite after update of priority, requ
 create or replace function devart_private.task_lanes(waiting_seconds float8)
 returns table (routing_key text, has_waiting boolean) language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.task_routing_key(l.required_capabilities),
+    select devart_private.lane_key(l.project_id, l.required_capabilities),
     not backlog.is_there and exists (
         select from unnest(enum_range(null::devart.task_priority)) p
         cross join lateral (
@@ -104,7 +138,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if devart_private.task_messages_wanted() then
         insert into devart_private.retired_lanes (routing_key)
-        select distinct devart_private.task_routing_key(g.required_capabilities) from gone g
+        select distinct devart_private.lane_key(g.project_id, g.required_capabilities) from gone g
         on conflict do nothing;
     end if;
     return null;
@@ -122,7 +156,7 @@ returns setof text language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.retired_lanes r
     using devart_private.lanes l
-    where r.routing_key = devart_private.task_routing_key(l.required_capabilities);
+    where r.routing_key = devart_private.lane_key(l.project_id, l.required_capabilities);
     select r.routing_key from devart_private.retired_lanes r order by r.retired_at limit 1000
 $$;
 
@@ -150,7 +184,7 @@ begin
     from devart_private.lanes l
     join devart.tasks t on t.lane_id = l.id and t.status = 'TODO'
     where invite_waiting_tasks.routing_keys is null
-       or devart_private.task_routing_key(l.required_capabilities)
+       or devart_private.lane_key(l.project_id, l.required_capabilities)
           = any (invite_waiting_tasks.routing_keys);
     perform devart_private.send_task_messages('invite', v_task_ids);
     return coalesce(cardinality(v_task_ids), 0);

@@ -22,9 +22,10 @@ returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.agent_may_listen(agent_may_take_from.agent_id) and exists (
         select from devart.agents a
-        join devart_private.lanes l on l.required_capabilities <@ a.capabilities
+        join devart_private.lanes l
+            on l.project_id = a.project_id and l.required_capabilities <@ a.capabilities
         where a.id = agent_may_take_from.agent_id
           and agent_may_take_from.queue
-              = 'tasks.' || devart_private.task_routing_key(l.required_capabilities)
+              = 'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
     )
 $$;

@@ -6,17 +6,19 @@
 create index if not exists task_events_at_idx on devart.task_events
     using brin (at) with (pages_per_range = 32, autosummarize = on);
 
+drop function if exists devart_private.ended_between(timestamptz, timestamptz);
+
 -- Tasks that were done or failed after one time and up to another, by the hour. Beside a long
 -- history Postgres would start processes for it, each time that somebody looks at the Overview.
 create or replace function devart_private.ended_between(p_after timestamptz, p_to timestamptz)
-returns table (hour timestamptz, done bigint, failed bigint) language sql stable
+returns table (hour timestamptz, done bigint, failed bigint, project_id uuid) language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select date_trunc('hour', e.at, 'UTC'), count(*) filter (where e.to_status = 'DONE'),
-           count(*) filter (where e.to_status = 'FAILED')
+           count(*) filter (where e.to_status = 'FAILED'), e.project_id
     from devart.task_events e
     where e.at > p_after and e.at <= p_to and e.to_status in ('DONE', 'FAILED')
-    group by 1
+    group by 1, e.project_id
 $$;
 
 -- Counts those of the next hour at most, up to a minute ago. (What commits later than that
@@ -35,9 +37,10 @@ begin
         return 0;
     end if;
     with added as (
-        insert into devart_private.task_hours as h (hour, done, failed)
-        select e.hour, e.done, e.failed from devart_private.ended_between(v_from, v_to) e
-        on conflict (hour) do update
+        insert into devart_private.task_hours as h (hour, done, failed, project_id)
+        select e.hour, e.done, e.failed, e.project_id
+        from devart_private.ended_between(v_from, v_to) e
+        on conflict (project_id, hour) do update
             set done = h.done + excluded.done, failed = h.failed + excluded.failed
         returning 1
     )
@@ -56,17 +59,21 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     with part (hour, done, failed, usd) as (
         select h.hour, h.done, h.failed, 0 from devart_private.task_hours h
         where h.hour > now() - make_interval(hours => p_hours)
+          and h.project_id = (select devart.current_project())
         union all
         select e.hour, e.done, e.failed, 0
         from devart_private.ended_between(
             (select greatest(m.ended_tasks_counted_to, now() - interval '15 minutes')
              from devart_private.maintenance m), 'infinity') e
+        where e.project_id = (select devart.current_project())
         union all
         select h.hour, 0, 0, h.spent_usd from devart.usage_hours h
         where h.hour > now() - make_interval(hours => p_hours)
+          and h.project_id = (select devart.current_project())
         union all
         select date_trunc('hour', c.created_at, 'UTC'), 0, 0, c.amount_usd from devart.charges c
         where c.id > devart_private.summed_up_to()
+          and c.project_id = (select devart.current_project())
           and c.kind in ('settle', 'overage', 'adjustment')
     )
     select s, coalesce(sum(p.done), 0)::bigint, coalesce(sum(p.failed), 0)::bigint,

@@ -114,10 +114,12 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_agent_id uuid;
+    v_project_id uuid;
 begin
     perform devart_private.lock_lease(p_task_id, p_lease_token);
     perform devart_private.refuse_running_step(p_task_id);
-    select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
+    select t.agent_id, t.project_id into v_agent_id, v_project_id
+    from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
         perform devart_private.refuse_argument(
             'lease_token',
@@ -128,10 +130,10 @@ begin
     -- Before the status: it is refused without anything to wait for.
     insert into devart.task_waits (
         task_id, kind, step_key, expires_at, otherwise, event_name, event_key, approval_id,
-        agent_id
+        agent_id, project_id
     ) values (
         p_task_id, p_kind, p_step_key, p_expires_at, p_otherwise, p_event_name, p_event_key,
-        p_approval_id, v_agent_id
+        p_approval_id, v_agent_id, v_project_id
     );
     update devart.tasks t
     set status = case p_kind when 'approval' then 'AWAITING_APPROVAL' else 'WAITING' end

@@ -56,7 +56,9 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
-    insert into devart.events as e (name, key) values (await_event.name, await_event.key)
+    insert into devart.events as e (project_id, name, key)
+    select t.project_id, await_event.name, await_event.key
+    from devart.tasks t where t.id = await_event.task_id
     on conflict on constraint events_pkey do update set touched_at = excluded.touched_at
     returning e.* into v_event;
     if v_event.at is null then
@@ -152,11 +154,13 @@ begin
     for v_task_id in
         select w.task_id from devart.task_waits w
         where w.kind = 'event' and w.event_name = v_event.name and w.event_key = v_event.key
+          and w.project_id = v_event.project_id
         order by w.task_id
     loop
         if clock_timestamp() > v_until then
             update devart.events e set is_waking = true
-            where e.name = v_event.name and e.key = v_event.key;
+            where e.name = v_event.name and e.key = v_event.key
+              and e.project_id = v_event.project_id;
             exit;
         end if;
         if devart_private.wake_task(v_task_id, devart_private.event_outcome(v_event)) then
@@ -395,7 +399,8 @@ begin
     for v_wait in
         select w.task_id, e as event
         from devart.task_waits w
-        join devart.events e on e.name = w.event_name and e.key = w.event_key
+        join devart.events e
+            on e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
         where w.task_id = any (p_ids) and w.kind = 'event' and e.at is not null
         order by w.task_id
     loop
@@ -419,17 +424,19 @@ begin
         return 0;
     end if;
     update devart.events e set is_waking = false
-    where (e.name, e.key) in (
-        select o.name, o.key from devart.events o
+    where (e.name, e.key, e.project_id) in (
+        select o.name, o.key, o.project_id from devart.events o
         where o.is_waking and not exists (
             select from devart.task_waits w
-            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key)
+            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
+              and w.project_id = o.project_id)
         for no key update skip locked);
     return devart_private.do_rows('wake_for_events', array(
         select t.id
         from devart.events e
         join devart.task_waits w
             on w.kind = 'event' and w.event_name = e.name and w.event_key = e.key
+            and w.project_id = e.project_id
         join devart.tasks t on t.id = w.task_id
         where e.is_waking
           and w.task_id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
@@ -462,7 +469,8 @@ begin
           -- Its event came in time (go_on_with_events).
           and not exists (
               select from devart.events e
-              where e.name = w.event_name and e.key = w.event_key and e.is_waking)
+              where e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
+                and e.is_waking)
         order by w.expires_at limit p_limit
         for no key update of t skip locked));
 end
@@ -477,12 +485,13 @@ declare
     v_count int;
 begin
     delete from devart.events e
-    where (e.name, e.key) in (
-        select o.name, o.key from devart.events o
+    where (e.name, e.key, e.project_id) in (
+        select o.name, o.key, o.project_id from devart.events o
         where o.touched_at < now() - interval '30 days'
           and not exists (
               select from devart.task_waits w
-              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key)
+              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
+                and w.project_id = o.project_id)
         order by o.touched_at limit p_limit
         for update skip locked);
     get diagnostics v_count = row_count;

@@ -11,15 +11,6 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     from btrim(p_error, e' \r\n') e (error)
 $$;
 
--- Whether the caller may read the task.
-create or replace function devart_private.may_see_task(p_task_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.sees_all() or devart.is_my_task(p_task_id);
-end
-$$;
-
 create or replace function devart_private.minute(p_at timestamptz)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -78,7 +69,8 @@ set search_path = pg_catalog, pg_temp as $$
     select a.id, a.name::text, a.status,
            exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
     from devart.agents a
-    where a.status in ('IDLE', 'BUSY') and a.capabilities @> p_task.required_capabilities
+    where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id
+      and a.capabilities @> p_task.required_capabilities
 $$;
 
 -- When this agent is offered the task again that it gave back (238_declined_tasks.sql); null if it
@@ -100,7 +92,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(jsonb_build_object('id', a.id, 'name', a.name)), '[]')
     from (
         select a.id, a.name from devart_private.able_agents(p_task) a
-        where not a.is_paused and (devart_private.sees_all() or a.id = devart.my_agent_id())
+        where not a.is_paused
+          and (devart_private.sees_project(p_task.project_id) or a.id = devart.my_agent_id())
           and devart_private.offered_again_at(p_task.id, a.id) is null and a.id <> all (p_at_limit)
         order by a.status, a.name limit 10
     ) a
@@ -116,7 +109,7 @@ set search_path = pg_catalog, pg_temp as $$
         select l.*, row_number() over (order by l.tasks desc, l.name) as place
         from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
         where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
-          and a.capabilities @> p_task.required_capabilities
+          and a.project_id = p_task.project_id and a.capabilities @> p_task.required_capabilities
           and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
           and devart_private.offered_again_at(p_task.id, a.id) is null
     )
@@ -124,14 +117,14 @@ set search_path = pg_catalog, pg_temp as $$
         'since', p_task.ready_at,
         'movers', devart_private.movers('agent', coalesce(
             jsonb_agg(jsonb_build_object('id', h.id, 'name', h.name) order by h.place) filter (
-                where case when devart_private.sees_all() then h.place <= 10
+                where case when devart_private.sees_project(p_task.project_id) then h.place <= 10
                            else h.id = devart.my_agent_id() end),
             '[]')),
         'why', format(
             'Queued, but every agent that could claim it is at the limit of running tasks%s. '
             'An admin can raise the limit in the console''s Settings, or with: '
             'devart settings set max_tasks_in_hand NUMBER',
-            case when devart_private.sees_all() then format(
+            case when devart_private.sees_project(p_task.project_id) then format(
                 ' (%s per agent): %s%s', min(h.max_tasks),
                 string_agg(format('%s has %s', h.name, h.tasks), ', ' order by h.place)
                     filter (where h.place <= 3),
@@ -347,14 +340,7 @@ declare
     v_stops jsonb;
     v_why jsonb;
 begin
-    if not devart_private.may_see_task(why.task_id) then
-        raise exception 'you do not have access to this task' using errcode = '42501';
-    end if;
-    select t.* into v_task from devart.tasks t where t.id = why.task_id;
-    if not found then
-        perform devart_private.refuse_argument(
-            'task_id', format('No task has the id %s.', why.task_id), 'P0002');
-    end if;
+    v_task := devart_private.visible_task(why.task_id);
     v_why := case v_task.status
         when 'TODO' then devart_private.why_todo(v_task)
         when 'BLOCKED' then devart_private.why_blocked(v_task)
@@ -392,7 +378,7 @@ begin
         select coalesce(jsonb_agg(
             jsonb_build_object('scope', s.scope, 'reason', s.reason) order by s.scope), '[]')
         from devart_private.line_of_work(null, p_task.id) l
-        join devart.stops s
+        join devart_private.stops_in(p_task.project_id) s
             on s.scope = 'all'
             or s.scope = 'agent' and s.scope_id = p_task.agent_id
             or s.scope = 'service' and s.scope_id = p_task.service_id

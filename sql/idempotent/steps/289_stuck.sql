@@ -79,19 +79,26 @@ begin
 end
 $$;
 
--- The view's rows. For whoever may read all tasks; others get none.
+-- The view's rows. Operators get those of all projects, and callers with a role those of theirs.
 create or replace function devart.stuck_tasks()
 returns table (task_id uuid, since timestamptz, problem text)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
-    select o.task_id, o.since, o.problem from devart_private.overdue_tasks() o
-    union all
-    select m.task_id, m.since, m.problem from devart_private.tasks_without_mover() m;
+    select s.task_id, s.since, s.problem
+    from (
+        select o.* from devart_private.overdue_tasks() o
+        union all
+        select m.* from devart_private.tasks_without_mover() m
+    ) s
+    where not devart_private.is_api_caller()
+       or (select t.project_id from devart.tasks t where t.id = s.task_id) = v_project_id;
 end
 $$;
 

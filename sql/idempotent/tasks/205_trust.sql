@@ -220,7 +220,9 @@ begin
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
     perform devart_private.check_length('reason', trust_task.reason, 1000);
-    select t.* into v_before from devart.tasks t where t.id = trust_task.task_id for no key update;
+    select t.* into v_before from devart.tasks t
+    where t.id = trust_task.task_id and devart_private.in_project(t.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', trust_task.task_id), 'P0002');
@@ -231,10 +233,11 @@ begin
     update devart.tasks t set trust = 'internal', repository = null
     where t.id = trust_task.task_id
     returning t.* into v_task;
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), 'trust', 'tasks', v_task.id::text,
             jsonb_build_object('trust', v_before.trust, 'repository', v_before.repository),
-            jsonb_build_object('trust', v_task.trust, 'reason', trust_task.reason));
+            jsonb_build_object('trust', v_task.trust, 'reason', trust_task.reason),
+            v_task.project_id);
     return v_task;
 end
 $$;
@@ -268,14 +271,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks;
 begin
-    if not devart_private.sees_all() and not devart.is_my_task(acts_to_approve.task_id) then
-        raise exception 'you do not have access to this task' using errcode = '42501';
-    end if;
-    select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
-    if not found then
-        perform devart_private.refuse_argument(
-            'task_id', format('No task has the id %s.', acts_to_approve.task_id), 'P0002');
-    end if;
+    v_task := devart_private.visible_task(acts_to_approve.task_id);
     -- An agent may do in the name of one task what strangers wrote in another that it can read.
     select case when r.task_ids is null then 'internal' else 'external' end, r.repository
     into v_task.trust, v_task.repository

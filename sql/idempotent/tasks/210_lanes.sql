@@ -1,5 +1,21 @@
--- Lanes: the sets of capabilities that tasks require (docs/design/claiming.md). One is made with
--- its first task and goes when nobody has needed it for a day.
+-- Lanes: the sets of capabilities that a project's tasks require (docs/design/claiming.md). One is
+-- made with its first task and goes when nobody has needed it for a day.
+
+-- Created here, in one transaction with the functions: the extension takes this index as the sign
+-- that the database has projects (pg_devart/src/projects.rs).
+create index if not exists lanes_project_idx on devart_private.lanes (project_id, id);
+
+-- Every project has a general lane, for tasks that require nothing.
+create or replace function devart_private.projects_make_lane()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.lanes (project_id, required_capabilities) values (new.id, '{}');
+    return null;
+end
+$$;
+create or replace trigger projects_make_lane after insert on devart.projects
+    for each row execute function devart_private.projects_make_lane();
 
 -- Sessions keep the lanes (pg_devart/src/pg/cached.rs). When one was last needed is none of their
 -- business.
@@ -8,13 +24,16 @@ create or replace trigger lanes_forget_cached
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.lanes enable always trigger lanes_forget_cached;
 
--- Its form without the argument's name, beside which calls would be ambiguous.
-drop function if exists devart_private.lane_of(text[]);
+-- Earlier signatures.
+drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(text[], text),
+    devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
+    devart_private.is_capability_of_an_agent(text[]);
 
 -- The lane of a canonical set of capabilities; made when it is the first of its kind. p_field: the
 -- argument that they come from. Errors: those of check_new_lane.
 create or replace function devart_private.lane_of(
-    p_capabilities text[], p_field text default 'required_capabilities'
+    p_capabilities text[], p_field text default 'required_capabilities',
+    p_project_id uuid default devart.current_project()
 )
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -22,14 +41,14 @@ declare
     v_lane_id int;
 begin
     select l.id into v_lane_id from devart_private.lanes l
-    where l.required_capabilities = p_capabilities;
+    where l.required_capabilities = p_capabilities and l.project_id = p_project_id;
     if not found then
-        perform devart_private.check_new_lane(p_capabilities, p_field);
-        insert into devart_private.lanes (required_capabilities, created_by, task_id)
-        values (p_capabilities, devart.my_id(), devart.my_task_id())
+        perform devart_private.check_new_lane(p_capabilities, p_field, p_project_id);
+        insert into devart_private.lanes (required_capabilities, created_by, task_id, project_id)
+        values (p_capabilities, devart.my_id(), devart.my_task_id(), p_project_id)
         on conflict do nothing;
         select l.id into v_lane_id from devart_private.lanes l
-        where l.required_capabilities = p_capabilities;
+        where l.required_capabilities = p_capabilities and l.project_id = p_project_id;
     end if;
     return v_lane_id;
 end
@@ -41,8 +60,10 @@ $$;
 -- rest is left to the agent. (Two who make one at the same moment can both be let through: the
 -- limit is there for thousands.)
 -- Errors: 22023 a capability is empty or longer than 100 characters, all of them take more than
--- 2,000 bytes, or the caller has made max_lanes_per_caller, or all callers max_lanes.
-create or replace function devart_private.check_new_lane(p_capabilities text[], p_field text)
+-- 2,000 bytes, or the caller has made max_lanes_per_caller, or the project has max_lanes.
+create or replace function devart_private.check_new_lane(
+    p_capabilities text[], p_field text, p_project_id uuid
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -62,13 +83,14 @@ begin
             or v_task_id is not null and (
                 count(l.task_id) >= v_most / 2
                 or count(*) filter (where l.task_id = v_task_id) >= v_most / 4)
-        from devart_private.lanes l where l.created_by = devart.my_id()) then
+        from devart_private.lanes l
+        where l.created_by = devart.my_id() and l.project_id = p_project_id) then
         perform devart_private.refuse_argument(
             p_field, 'would exceed your limit of distinct capability sets (the setting '
                 'max_lanes_per_caller)');
     end if;
-    if (select count(*) from devart_private.lanes) >= devart_private.setting_number('max_lanes')
-    then
+    if (select count(*) from devart_private.lanes l where l.project_id = p_project_id)
+       >= devart_private.setting_number('max_lanes') then
         perform devart_private.refuse_argument(
             p_field, 'would exceed the limit of distinct capability sets (the setting max_lanes)');
     end if;
@@ -98,13 +120,14 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     -- Past check_new_lane: its limits are for those who make tasks, and these are made. A refusal
     -- here would stop tidy_lanes for good, so that no lane was ever free again.
-    insert into devart_private.lanes (required_capabilities)
-    select distinct devart_private.canonical_capabilities(t.required_capabilities)
+    insert into devart_private.lanes (project_id, required_capabilities)
+    select distinct t.project_id, devart_private.canonical_capabilities(t.required_capabilities)
     from devart.tasks t where t.id = any (p_ids)
     on conflict do nothing;
     update devart.tasks t
     set lane_id = devart_private.lane_of(
-        devart_private.canonical_capabilities(t.required_capabilities))
+        devart_private.canonical_capabilities(t.required_capabilities),
+        p_project_id => t.project_id)
     where t.id = any (p_ids);
     perform devart_private.wake('tasks');
     if devart_private.task_messages_wanted() then
@@ -130,21 +153,23 @@ $$;
 
 -- Whether this is one capability, and an agent in service has it: heartbeats name the queues of
 -- lanes, so such a lane is there before its first task.
-create or replace function devart_private.is_capability_of_an_agent(p_capabilities text[])
+create or replace function devart_private.is_capability_of_an_agent(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select cardinality(p_capabilities) = 1 and exists (
+    select cardinality(p_lane.required_capabilities) = 1 and exists (
         select from devart.agents a
-        where a.status <> 'DEACTIVATED' and p_capabilities <@ a.capabilities)
+        where a.status <> 'DEACTIVATED' and a.project_id = p_lane.project_id
+          and p_lane.required_capabilities <@ a.capabilities)
 $$;
 
--- Whether an agent that was heard of lately could take what requires this.
-create or replace function devart_private.is_served(p_capabilities text[])
+-- Whether an agent that was heard of lately could take the lane's tasks.
+create or replace function devart_private.is_served(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.agents a
-        where a.status in ('IDLE', 'BUSY') and a.capabilities @> p_capabilities)
+        where a.status in ('IDLE', 'BUSY') and a.project_id = p_lane.project_id
+          and a.capabilities @> p_lane.required_capabilities)
 $$;
 
 -- Since when the oldest task of a lane waits: a probe of the index for each priority.
@@ -169,23 +194,24 @@ declare
 begin
     update devart_private.lanes l set starved_since = null
     where l.starved_since is not null
-      and (l.id <> all (p_waiting) or devart_private.is_served(l.required_capabilities));
+      and (l.id <> all (p_waiting) or devart_private.is_served(l));
     for v_lane in
         update devart_private.lanes l set starved_since = devart_private.oldest_waiting(l.id)
         where l.id = any (p_waiting) and l.starved_since is null
-          and not devart_private.is_served(l.required_capabilities)
+          and not devart_private.is_served(l)
           and devart_private.oldest_waiting(l.id) < now() - interval '10 minutes'
-        returning l.required_capabilities, l.starved_since, l.id
+        returning l.required_capabilities, l.starved_since, l.id, l.project_id
     loop
         perform devart_private.alert('tasks_starve', 'lane ' || v_lane.id, jsonb_build_object(
-            'capabilities', v_lane.required_capabilities, 'since', v_lane.starved_since));
+            'capabilities', v_lane.required_capabilities, 'since', v_lane.starved_since),
+            v_lane.project_id);
     end loop;
 end
 $$;
 
 -- Once a minute: notes which lanes are needed and which starve, mends tasks without one, and
--- deletes up to p_limit that nobody has needed for a day. The general lane (1) never goes; its
--- used_at tells when this ran last. Returns how many went.
+-- deletes up to p_limit that nobody has needed for a day. General lanes never go; the used_at of
+-- lane 1 tells when this ran last. Returns how many went.
 create or replace function devart_private.tidy_lanes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -214,8 +240,8 @@ begin
     delete from devart_private.lanes l
     where l.id in (
         select u.id from devart_private.lanes u
-        where u.id <> 1 and u.used_at < now() - interval '1 day'
-          and not devart_private.is_capability_of_an_agent(u.required_capabilities)
+        where u.required_capabilities <> '{}' and u.used_at < now() - interval '1 day'
+          and not devart_private.is_capability_of_an_agent(u)
         limit p_limit);
     get diagnostics v_count = row_count;
     return v_count;

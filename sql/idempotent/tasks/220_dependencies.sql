@@ -32,12 +32,20 @@ set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_status devart.task_status;
-    v_sees_all boolean := devart_private.sees_all();
+    v_sees_all boolean := devart_private.sees_project(devart.current_project());
+    v_project_id uuid := (select t.project_id from devart.tasks t where t.id = new.task_id);
 begin
     -- Policies are asked only after this, and what is refused here would tell of the task.
     if not v_sees_all and coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
         raise exception 'you cannot depend on a task that you do not have access to'
             using errcode = '42501';
+    end if;
+    if v_project_id is null or not devart_private.in_project(v_project_id) then
+        if not v_sees_all then
+            raise exception 'you do not have access to this task' using errcode = '42501';
+        end if;
+        perform devart_private.refuse_argument(
+            'task_id', format('No task has the id %s.', new.task_id), '23503');
     end if;
     -- By id, as all who lock several. (What depends on others is younger, as a rule.)
     if new.task_id < new.depends_on then
@@ -45,7 +53,9 @@ begin
     end if;
     -- A task that an agent cannot see must look like one that does not exist.
     if v_sees_all or devart.is_my_task(new.depends_on) then
-        select t.status into v_status from devart.tasks t where t.id = new.depends_on for share;
+        select t.status into v_status from devart.tasks t
+        where t.id = new.depends_on and t.project_id is not distinct from v_project_id
+        for share;
     end if;
     if v_status is null then
         perform devart_private.refuse_argument(

@@ -1,6 +1,9 @@
 -- What people, operators and agents do with tasks. Creating runs as the caller, under the policies.
 -- (What workers do, claim to complete, is native: pg_devart/src/tasks.)
 
+-- Only the previous create_task needed it (0662_task_projects.sql).
+drop index if exists devart.tasks_previous_key_idx;
+
 -- Its form without timeout_seconds, beside which calls would be ambiguous.
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
@@ -84,13 +87,18 @@ begin
         )
         -- Names its index, so that tasks without a key are not looked for.
         on conflict (
-            coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key
+            coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
+            project_id
         ) where idempotency_key is not null do nothing
         returning t as task into v_created;
         if not found then
             v_is_known := true;
             select t.* into v_task from devart.tasks t
             where t.idempotency_key operator(pg_catalog.=) v_key
+              and t.project_id operator(pg_catalog.=) coalesce(
+                  (select p.project_id from devart.tasks p
+                   where p.id operator(pg_catalog.=) create_task.parent_task_id),
+                  (select devart.current_project()))
               and coalesce(t.created_by, '00000000-0000-0000-0000-000000000000')
                   operator(pg_catalog.=)
                   coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
@@ -246,13 +254,13 @@ begin
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
-        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds
+        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds
+        n.timeout_seconds, (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
@@ -301,7 +309,9 @@ declare
     v_task devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and devart_private.in_project(t.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', p_task_id), 'P0002');
@@ -323,7 +333,8 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.require_supervisor('tasks');
     -- What is cancelled with it is locked with it, by id.
-    perform devart_private.lock_with_dependents(array[delete_task.task_id], true);
+    perform devart_private.lock_with_dependents(
+        devart_private.tasks_in_project(array[delete_task.task_id]), true);
     perform devart_private.task_in_state(
         delete_task.task_id,
         '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,WAITING,DONE,SKIPPED,FAILED,CANCELLED}',
@@ -347,7 +358,8 @@ begin
     end if;
     perform devart_private.require_supervisor('tasks');
     -- What is cancelled with it is locked with it, by id.
-    perform devart_private.lock_with_dependents(array[cancel_task.task_id], false);
+    perform devart_private.lock_with_dependents(
+        devart_private.tasks_in_project(array[cancel_task.task_id]), false);
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
@@ -363,7 +375,7 @@ $$;
 -- Gives a failed or cancelled task another life, with all its retries; one that needs approval asks
 -- for it again.
 -- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run went
--- on without it, 42501.
+-- on without it, or its project is archived, 42501.
 create or replace function devart.retry_task(task_id uuid)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -372,7 +384,8 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    perform devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    v_task := devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then

@@ -27,15 +27,17 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest
+        idempotency_key, request_digest, project_id
     )
     select
         o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
         o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
-        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest
-    from devart.tasks o where o.id = replay_task.task_id
-    on conflict (coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key)
-        where idempotency_key is not null do nothing
+        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
+        o.project_id
+    from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
+    on conflict (
+        coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
+    ) where idempotency_key is not null do nothing
     returning t.* into v_task;
     if not found then
         return devart_private.earlier_replay(
@@ -61,6 +63,10 @@ declare
 begin
     select t.* into v_task from devart.tasks t
     where t.idempotency_key = p_key
+      and t.project_id = coalesce(
+          (select o.project_id from devart.tasks o
+           where o.id = p_task_id and devart_private.in_project(o.project_id)),
+          (select devart.current_project()))
       and coalesce(t.created_by, '00000000-0000-0000-0000-000000000000')
           = coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
     if not found then

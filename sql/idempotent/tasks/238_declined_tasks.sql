@@ -10,7 +10,8 @@ set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_merge
 set jit = off set max_parallel_workers_per_gather = 0 as $$
     select exists (
         select from devart.tasks t
-        join devart.agents a on a.capabilities @> t.required_capabilities
+        join devart.agents a
+            on a.project_id = t.project_id and a.capabilities @> t.required_capabilities
         where t.id = p_task_id and a.id <> p_agent_id and a.status <> all (p_but)
           and not exists (
               select from devart_private.declined_tasks d

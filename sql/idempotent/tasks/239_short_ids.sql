@@ -24,7 +24,7 @@ begin
 end
 $$;
 
--- Everything with this short id, for users and service accounts with a role. kind: task, run,
+-- Everything in the project with this short id, for callers with a role. kind: task, run,
 -- approval, agent, service, sandbox or document. Errors: 22023 short_id.
 create or replace function devart.find_by_short_id(short_id text)
 returns table (kind text, id uuid) language plpgsql stable security definer rows 1
@@ -32,26 +32,30 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_column
 declare
     v_bytes bytea;
+    v_project_id uuid := devart.current_project();
 begin
     if short_id is null or short_id !~* '^[0-9a-f]{8}$' then
         perform devart_private.refuse_argument(
             'short_id', 'must be the last 8 hexadecimal characters of an id');
     end if;
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     v_bytes := decode(short_id, 'hex');
     return query
-    select 'task', unnest(devart_private.tasks_with_id(short_id))
+    select 'task', i from unnest(devart_private.tasks_with_id(short_id)) i
+    where (select t.project_id from devart.tasks t where t.id = i) = v_project_id
     union all
     select o.kind, o.id from (
-        select 'run' as kind, r.id from devart.workflow_runs r
-        union all select 'approval', a.id from devart.approvals a
-        union all select 'agent', a.id from devart.agents a
-        union all select 'service', s.id from devart.service_registry s
-        union all select 'sandbox', s.id from devart.agent_sandboxes s
-        union all select 'document', k.id from devart.knowledge_base k where k.chunk_of is null
+        select 'run' as kind, r.id, r.project_id from devart.workflow_runs r
+        union all select 'approval', a.id, a.project_id from devart.approvals a
+        union all select 'agent', a.id, a.project_id from devart.agents a
+        union all select 'service', s.id, v_project_id from devart.service_registry s
+            where devart_private.service_usable(s.id, v_project_id)
+        union all select 'sandbox', s.id, s.project_id from devart.agent_sandboxes s
+        union all select 'document', k.id, k.project_id from devart.knowledge_base k
+            where k.chunk_of is null
     ) o
-    where substr(uuid_send(o.id), 13) = v_bytes;
+    where substr(uuid_send(o.id), 13) = v_bytes and o.project_id = v_project_id;
 end
 $$;

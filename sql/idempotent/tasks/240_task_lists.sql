@@ -67,7 +67,7 @@ set search_path = pg_catalog, pg_temp as $$
         p_whose, p_condition, devart_private.place_before(p_before), p_rows)
 $$;
 
--- The same of all tasks, or (p_whose) of those of some agent. Those in hand, which are few, have an
+-- The same of a project's or an agent's tasks (p_whose). Those in hand, which are few, have an
 -- index of their own: all of them are put in order.
 create or replace function devart_private.newest_tasks_of(
     p_whose text, p_status devart.task_status, p_priority devart.task_priority,
@@ -163,7 +163,8 @@ declare
         when p_agent_id is not null then devart_private.newest_tasks_for(
             p_agent_id, p_status, p_priority, p_trust, 'true', p_before, 251)
         when p_priority is not null then devart_private.newest_tasks_of(
-            'true', p_status, p_priority, p_trust, 'true', p_before, 251) end;
+            format('t.project_id = %L', devart.current_project()), p_status, p_priority, p_trust,
+            'true', p_before, 251) end;
     v_ids uuid[];
 begin
     if v_queries is not null then
@@ -237,7 +238,7 @@ drop function if exists
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
 -- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
--- a task's short or full id. Operators see all.
+-- a task's short or full id. Operators see all of the current project.
 -- since, until: the range in which the task was created, finished or charged, as event says.
 -- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
@@ -260,7 +261,13 @@ set jit = off as $$
 declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
+    v_project_id uuid := devart.current_project();
+    v_in_project text := format('t.project_id = %L', v_project_id);
+    -- An agent's tasks are all in its project.
+    v_needs_project boolean :=
+        coalesce(v_me, v_only_task) is null and not devart_private.has_one_project();
     v_filters text[] := array_remove(array[
+        case when v_needs_project then v_in_project end,
         't.status = ' || quote_literal(find_tasks.status),
         't.priority = ' || quote_literal(find_tasks.priority),
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
@@ -276,7 +283,7 @@ declare
     v_queries text[];
 begin
     perform devart_private.check_max_rows(find_tasks.max_rows);
-    if coalesce(v_me, v_only_task) is null and not devart_private.sees_all() then
+    if coalesce(v_me, v_only_task) is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
     -- No title has more characters: comparing each with a megabyte of them takes a minute.
@@ -312,10 +319,16 @@ begin
             end,
             find_tasks.before, find_tasks.max_rows);
     elsif find_tasks.workflow_run_id is null and find_tasks.flagged is not true
-        and num_nonnulls(
-            find_tasks.status, find_tasks.priority, find_tasks.trust, find_tasks.agent_id) > 0 then
+        and (num_nonnulls(
+                find_tasks.status, find_tasks.priority, find_tasks.trust, find_tasks.agent_id) > 0
+            -- Words or times can make each look read a whole status, too much in a large project.
+            or v_needs_project and (
+                num_nonnulls(find_tasks.q, find_tasks.since, find_tasks.until) = 0
+                or 10 * devart_private.expected_rows(
+                    'select from devart.tasks t where ' || v_in_project)
+                    < devart_private.expected_rows('select from devart.tasks'))) then
         v_queries := devart_private.newest_tasks_of(
-            coalesce('t.agent_id = ' || quote_literal(find_tasks.agent_id), 'true'),
+            coalesce('t.agent_id = ' || quote_literal(find_tasks.agent_id), v_in_project),
             find_tasks.status, find_tasks.priority, find_tasks.trust, v_condition,
             find_tasks.before, find_tasks.max_rows);
     else

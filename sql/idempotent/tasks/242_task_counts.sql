@@ -1,15 +1,20 @@
 -- How many tasks there are in each status, for boards: counted as far as a board shows it, however
 -- many have ended.
 
+drop function if exists devart_private.count_up_to(devart.task_status, int);
+
 -- Of one status, p_most at most.
-create or replace function devart_private.count_up_to(p_status devart.task_status, p_most int)
+create or replace function devart_private.count_up_to(
+    p_project_id uuid, p_status devart.task_status, p_most int
+)
 returns bigint language plpgsql stable
 -- Planned for the status, which decides the index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 begin
     return (select count(*) from (
-        select from devart.tasks t where t.status = p_status limit p_most) f);
+        select from devart.tasks t
+        where t.status = p_status and t.project_id = p_project_id limit p_most) f);
 end
 $$;
 
@@ -25,11 +30,12 @@ returns table (status devart.task_status, tasks bigint, is_more boolean)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_is_filtered boolean := num_nonnulls(
         task_counts.priority, task_counts.agent_id, task_counts.workflow_run_id,
         task_counts.flagged, task_counts.trust) > 0;
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -47,7 +53,7 @@ begin
                     workflow_run_id => task_counts.workflow_run_id,
                     flagged => task_counts.flagged, trust => task_counts.trust,
                     max_rows => m.most))
-            else devart_private.count_up_to(s.status, m.most) end as tasks
+            else devart_private.count_up_to(v_project_id, s.status, m.most) end as tasks
         offset 0 -- Lest it is counted for each of its uses.
     ) c;
 end

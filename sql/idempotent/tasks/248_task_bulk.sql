@@ -13,7 +13,9 @@ begin
         when 'pause' then perform devart.pause('task', p_task_id, p_reason);
         when 'resume' then perform devart.resume('task', p_task_id);
     end case;
-    return (select t.status from devart.tasks t where t.id = p_task_id);
+    return (
+        select t.status from devart.tasks t
+        where t.id = p_task_id and devart_private.in_project(t.project_id));
 end
 $$;
 
@@ -27,6 +29,8 @@ create or replace function devart.change_tasks(
 returns table (task_id uuid, status devart.task_status, problem text)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
 begin
     if not coalesce(
         change_tasks.action in ('cancel', 'retry', 'delete', 'pause', 'resume'), false) then
@@ -40,14 +44,14 @@ begin
     perform devart_private.require_supervisor(
         case when change_tasks.action in ('pause', 'resume') then 'stops' else 'tasks' end
             ::devart.area);
+    v_ids := devart_private.tasks_in_project(change_tasks.task_ids);
     -- In the order of all (ARCHITECTURE.md), since each stays locked.
     if change_tasks.action in ('cancel', 'retry', 'delete') then
-        perform devart_private.lock_with_dependents(
-            change_tasks.task_ids, change_tasks.action = 'delete');
-        perform devart_private.lock_runs_to_complete(change_tasks.task_ids);
+        perform devart_private.lock_with_dependents(v_ids, change_tasks.action = 'delete');
+        perform devart_private.lock_runs_to_complete(v_ids);
     end if;
     if change_tasks.action = 'delete' then
-        perform devart_private.keep_runs_ended(change_tasks.task_ids);
+        perform devart_private.keep_runs_ended(v_ids);
     end if;
     for task_id in select distinct u from unnest(change_tasks.task_ids) u order by u loop
         begin
@@ -58,7 +62,9 @@ begin
                 raise;
             end if;
             problem := devart_private.refusal_in_words(sqlstate, sqlerrm);
-            status := (select t.status from devart.tasks t where t.id = change_tasks.task_id);
+            status := (
+                select t.status from devart.tasks t
+                where t.id = change_tasks.task_id and t.id = any (v_ids));
         end;
         return next;
     end loop;

@@ -6,6 +6,41 @@
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
 -- (docs/design/stops.md).
 
+-- Only the previous put_stop needed it (0664_project_stops.sql).
+drop index if exists devart.stops_scope_idx;
+drop function if exists devart_private.put_stop(devart.stop_scope, uuid, text),
+    devart_private.check_stoppable(devart.stop_scope, uuid);
+
+-- The stops that apply to a project: its own and the installation's. Without a search_path, so that
+-- Postgres inlines it.
+create or replace function devart_private.stops_in(p_project_id uuid)
+returns setof devart.stops language sql stable as $$
+    select s.* from devart.stops s
+    where s.project_id is null or s.project_id operator(pg_catalog.=) p_project_id
+$$;
+
+-- Whether a caller who may stop work may do so for all projects.
+create or replace function devart_private.may_stop_installation()
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller() or devart_private.has_one_project()
+        or devart.may_administer('stops');
+end
+$$;
+
+-- The project that the caller's emergency stop applies to, or null for all projects.
+create or replace function devart_private.project_to_stop()
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.may_stop_installation() then
+        return nullif(devart.current_project(), devart.default_project());
+    end if;
+    return devart.current_project();
+end
+$$;
+
 -- Whoever changes stops by hand waits as the functions below do.
 create or replace function devart_private.stops_before_change()
 returns trigger language plpgsql security definer
@@ -73,7 +108,9 @@ begin
                 order by a.scope, a.task_id),
             '[]')
         from (
-            select s.scope, s.reason, null::uuid as task_id from devart.stops s
+            select s.scope, s.reason, null::uuid as task_id
+            from devart_private.stops_in(
+                (select o.project_id from devart.agents o where o.id = p_agent_id)) s
             where s.scope = 'all' or s.scope = 'agent' and s.scope_id = p_agent_id
                 or s.scope = 'service' and exists (
                     select from devart.holds h
@@ -101,24 +138,36 @@ begin
 end
 $$;
 
--- Refuses an id that names nothing that could be paused. Errors: P0002, 22023.
-create or replace function devart_private.check_stoppable(p_scope devart.stop_scope, p_id uuid)
-returns void language plpgsql stable
+-- The project that a pause belongs to, or null for a shared service. Errors: P0002, 22023, 42501.
+create or replace function devart_private.project_to_pause(p_scope devart.stop_scope, p_id uuid)
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := case p_scope
+        when 'agent' then (select a.project_id from devart.agents a where a.id = p_id)
+        when 'service' then (select s.project_id from devart.service_registry s where s.id = p_id)
+        when 'run' then coalesce(
+            (select r.project_id from devart.workflow_runs r where r.id = p_id),
+            (select t.project_id from devart.tasks t where t.workflow_run_id = p_id limit 1))
+        when 'task' then (select t.project_id from devart.tasks t where t.id = p_id) end;
 begin
     if p_id is null then
         perform devart_private.refuse_argument('id', 'must be given');
     end if;
-    if not (case p_scope
-        when 'agent' then exists (select from devart.agents a where a.id = p_id)
-        when 'service' then exists (select from devart.service_registry s where s.id = p_id)
-        when 'run' then exists (select from devart.workflow_runs r where r.id = p_id)
-            or exists (select from devart.tasks t where t.workflow_run_id = p_id)
-        when 'task' then exists (select from devart.tasks t where t.id = p_id)
-    end) then
+    if p_scope = 'service'
+       and exists (select from devart.service_registry s where s.id = p_id and s.shared) then
+        if devart_private.may_stop_installation() then
+            return null;
+        elsif devart_private.service_usable(p_id, devart.current_project()) then
+            perform devart_private.refuse_writing('admins of the installation', 'stops');
+        end if;
+        v_project_id := null;
+    end if;
+    if v_project_id is null or not devart_private.in_project(v_project_id) then
         perform devart_private.refuse_argument(
             'id', format('No %s has the id %s.', p_scope, p_id), 'P0002');
     end if;
+    return v_project_id;
 end
 $$;
 
@@ -142,18 +191,19 @@ set search_path = pg_catalog, pg_temp as $$
         'scope', p_stop.scope, 'scope_id', p_stop.scope_id, 'reason', p_stop.reason,
         'actor', devart_private.actor(),
         'name', case p_stop.scope
+            when 'all' then (select p.name from devart.projects p where p.id = p_stop.project_id)
             when 'agent' then (select a.name from devart.agents a where a.id = p_stop.scope_id)
             when 'service' then
                 (select s.name from devart.service_registry s where s.id = p_stop.scope_id)
             when 'task' then
                 (select left(t.title, 200) from devart.tasks t where t.id = p_stop.scope_id)
-        end))
+        end), coalesce(p_stop.project_id, devart.default_project()))
 $$;
 
 -- Puts a stop in force; for one that is in force already only its reason changes, if one is given,
 -- and who gave that: timeouts leave out all the time since it began.
 create or replace function devart_private.put_stop(
-    p_scope devart.stop_scope, p_id uuid, p_reason text
+    p_scope devart.stop_scope, p_id uuid, p_project_id uuid, p_reason text
 )
 returns devart.stops language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -164,23 +214,26 @@ begin
     lock table devart.stops in exclusive mode;
     update devart.stops s
     set reason = p_reason, stopped_by = devart_private.actor()
-    where s.scope = p_scope and s.scope_id is not distinct from p_id
+    where s.scope = p_scope
+      and coalesce(s.scope_id, s.project_id) is not distinct from coalesce(p_id, p_project_id)
       and p_reason is not null and s.reason is distinct from p_reason;
-    insert into devart.stops (scope, scope_id, reason, stopped_by)
-    values (p_scope, p_id, p_reason, devart_private.actor())
-    on conflict (scope, coalesce(scope_id, '00000000-0000-0000-0000-000000000000')) do nothing
+    insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
+    values (p_scope, p_id, p_project_id, p_reason, devart_private.actor())
+    on conflict do nothing
     returning * into v_stop;
     if found then
         perform devart_private.alert_stop('stopped', v_stop);
         return v_stop;
     end if;
     select s.* into v_stop from devart.stops s
-    where s.scope = p_scope and s.scope_id is not distinct from p_id;
+    where s.scope = p_scope
+      and coalesce(s.scope_id, s.project_id) is not distinct from coalesce(p_id, p_project_id);
     return v_stop;
 end
 $$;
 
--- Ends a stop. Whether there was one.
+-- Ends a stop. Whether there was one. p_id: what is paused, the stopped project, or null for the
+-- stop of all projects. Errors: 42501.
 create or replace function devart_private.end_stop(p_scope devart.stop_scope, p_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -189,13 +242,17 @@ declare
 begin
     lock table devart.stops in exclusive mode;
     delete from devart.stops s
-    where s.scope = p_scope and s.scope_id is not distinct from p_id
+    where s.scope = p_scope and coalesce(s.scope_id, s.project_id) is not distinct from p_id
+      and (s.project_id is null or devart_private.in_project(s.project_id))
     returning s.* into v_stop;
     if not found then
         return false;
+    elsif v_stop.project_id is null and not devart_private.may_stop_installation() then
+        perform devart_private.refuse_writing('admins of the installation', 'stops');
     end if;
-    insert into devart_private.past_stops (id, during)
-    select v_stop.id, tstzrange(least(v_stop.stopped_at, now()), now()) where p_scope = 'all';
+    insert into devart_private.past_stops (id, during, project_id)
+    select v_stop.id, tstzrange(least(v_stop.stopped_at, now()), now()), v_stop.project_id
+    where p_scope = 'all';
     perform devart_private.alert_stop('resumed', v_stop);
     perform devart_private.wake('tasks');
     return true;
@@ -205,6 +262,7 @@ $$;
 -- Stops everything: from the commit on nothing is claimed, started, reserved, extended or
 -- dispatched. What was dispatched may settle, what was spent is charged, what is in hand may
 -- complete. Agents are told with their next heartbeat. Repeated: a new reason. For supervisors.
+-- It applies to the current project or to all (project_to_stop).
 -- Errors: 22023 reason is missing, empty or longer than 1,000 characters, 42501.
 create or replace function devart.emergency_stop(reason text)
 returns devart.stops language plpgsql security definer
@@ -214,7 +272,8 @@ begin
     if emergency_stop.reason is null then
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
-    return devart_private.put_stop('all', null, emergency_stop.reason);
+    return devart_private.put_stop(
+        'all', null, devart_private.project_to_stop(), emergency_stop.reason);
 end
 $$;
 
@@ -225,7 +284,14 @@ returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor('stops');
-    return devart_private.end_stop('all', null);
+    if devart_private.end_stop('all', devart_private.project_to_stop()) then
+        return true;
+    elsif exists (select from devart.stops s where s.scope = 'all' and s.project_id is null) then
+        raise exception 'All projects are stopped. An admin of the installation can resume them '
+            'from the project "default".' using errcode = '42501';
+    end if;
+    -- An admin in "default", which one of its supervisors may have stopped.
+    return devart_private.end_stop('all', devart.current_project());
 end
 $$;
 
@@ -240,8 +306,8 @@ declare
 begin
     perform devart_private.require_supervisor('stops');
     v_scope := devart_private.stop_scope_of(pause.kind);
-    perform devart_private.check_stoppable(v_scope, pause.id);
-    return devart_private.put_stop(v_scope, pause.id, pause.reason);
+    return devart_private.put_stop(
+        v_scope, pause.id, devart_private.project_to_pause(v_scope, pause.id), pause.reason);
 end
 $$;
 

@@ -5,7 +5,7 @@ create or replace function devart_private.require_role()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         raise exception 'only users with a role may see this' using errcode = '42501';
     end if;
 end
@@ -37,7 +37,11 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('status', s, 'agents', coalesce(a.agents, 0),
                            'active_tasks', coalesce(a.active_tasks, 0)) order by s)
     from unnest(enum_range(null::devart.agent_status)) s
-    left join devart.agent_status_summary a on a.status = s
+    left join (
+        select o.status, count(*) as agents, sum(o.active_task_count) as active_tasks
+        from devart.agents o where o.project_id = (select devart.current_project())
+        group by o.status
+    ) a on a.status = s
 $$;
 
 -- What the overview shows: stopped; spent_today_usd (since 0:00 UTC) and held_usd of all services;
@@ -51,7 +55,8 @@ declare
 begin
     perform devart_private.require_role();
     return jsonb_build_object(
-        'stopped', exists (select from devart.stops s where s.scope = 'all'),
+        'stopped', exists (
+            select from devart_private.stops_in(devart.current_project()) s where s.scope = 'all'),
         'spent_today_usd', coalesce((
             select sum(u.spent_usd) from devart.usage_by('{day}', v_today, v_today) u), 0),
         'held_usd', coalesce((select sum(s.held_usd) from devart.service_registry s), 0),
@@ -97,13 +102,16 @@ create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_sees_errors boolean := not devart_private.is_api_caller() or devart.get_my_role() = 'admin';
+    v_sees_errors boolean :=
+        not devart_private.is_api_caller() or devart.installation_role() = 'admin';
+    -- The counts cover all projects.
+    v_sees_counts boolean := v_sees_errors or devart_private.has_one_project();
 begin
     perform devart_private.require_role();
     return jsonb_build_object(
         'maintenance', jsonb_build_object(
             'seconds_since_success', devart_private.seconds_since_maintenance(),
-            'put_off', (select count(*) from devart_private.put_off_rows)),
+            'put_off', (select count(*) from devart_private.put_off_rows where v_sees_counts)),
         'bridges', devart_private.bridges(),
         'sandbox_runners', (
             select coalesce(jsonb_agg(jsonb_build_object(
@@ -114,6 +122,6 @@ begin
             select coalesce(jsonb_agg(
                 case when v_sees_errors then to_jsonb(t)
                      else to_jsonb(t) || '{"last_error": null}' end order by t.topic), '[]')
-            from devart_private.outbox_topics() t));
+            from devart_private.outbox_topics() t where v_sees_counts));
 end
 $$;

@@ -132,6 +132,10 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.set_billing_user('member@example.org', true)"),
     ("authenticated", "select devart.list_project_members('team'), devart.billing_users(), devart.my_projects()"),
     ("authenticated", "select devart.reads_prompts(), devart.reads_all_costs()"),
+    ("service_role", "insert into devart.tasks (project_id, title)
+        select id, 'of the team' from devart.projects where name = 'team'"),
+    ("service_role", "update devart.tasks set project_id = project_id where title = 'of the team'"),
+    ("devart_owner", "select devart_private.check_task_service(devart.default_project(), '{service}')"),
     ("service_role", "select devart_private.enter_project(devart.default_project())"),
     // agents
     ("authenticated", "select devart.register_agent('new', '{go,c}')"),

@@ -35,6 +35,7 @@ enum Scenario {
     Finished,
     LongTransaction,
     Lists,
+    Projects,
     Pickup,
     Realtime,
     Console,
@@ -55,7 +56,7 @@ struct Arguments {
     /// Length of one measurement, in seconds.
     #[arg(long, default_value_t = 10)]
     seconds: u32,
-    /// How many finished tasks `finished` makes, and charges `year`.
+    /// How many finished tasks `finished` and `projects` make, and charges `year`.
     #[arg(long, default_value_t = 2_000_000, value_parser = clap::value_parser!(u32).range(1_000..))]
     rows: u32,
     /// Compares with an earlier devart in `budget`: the URL of an empty database of it.
@@ -137,6 +138,9 @@ async fn main() -> Result<()> {
     }
     if chosen(Scenario::Finished) {
         scenarios::finished::run(&cluster, arguments.seconds, arguments.rows, &mut report).await?;
+    }
+    if chosen(Scenario::Projects) {
+        scenarios::projects::run(&cluster, arguments.rows, &mut report).await?;
     }
     if chosen(Scenario::Year) {
         scenarios::year::run(&cluster, arguments.rows, &mut report)?;

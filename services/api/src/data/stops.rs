@@ -7,7 +7,7 @@ use crate::model::stop::{Stop, StopScope, Stops};
 
 macro_rules! stop_columns {
     () => {
-        "id, scope::text as scope, scope_id, reason, stopped_by, stopped_at"
+        "id, scope::text as scope, scope_id, project_id, reason, stopped_by, stopped_at"
     };
 }
 

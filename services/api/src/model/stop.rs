@@ -32,6 +32,8 @@ pub struct Stop {
     pub scope: StopScope,
     /// Of the agent, service, run or task; null for everything.
     pub scope_id: Option<Uuid>,
+    /// The project that it applies to; null for all projects.
+    pub project_id: Option<Uuid>,
     pub reason: Option<String>,
     /// `user:<id>`, `service:<id>` or `role:<name>`.
     pub stopped_by: String,
@@ -41,7 +43,7 @@ pub struct Stop {
 /// What is stopped at this moment.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Stops {
-    /// Whether everything is stopped.
+    /// Whether everything in the current project is stopped.
     pub stopped: bool,
     /// All stops and pauses, the latest first; at most 1000.
     pub stops: Vec<Stop>,

@@ -46,7 +46,8 @@ async fn list(session: Session) -> ApiResult<Json<Stops>> {
 ///
 /// Supervisors only. Blocks new claims, holds and spending. Running tasks can still complete, and
 /// used holds can be settled. Agents are notified at their next heartbeat. Repeating the request
-/// updates the reason.
+/// updates the reason. Stops the current project, or all projects if an admin of the installation
+/// calls it in `default`.
 #[utoipa::path(
     post, path = "/api/stop", tag = "stops", request_body = NewStop,
     responses((status = 200, body = Stop), Problems),

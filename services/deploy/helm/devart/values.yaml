@@ -123,4 +123,5 @@ mcpServers: {}
 
 # KEDA scalers for your agents' Deployments in this namespace, by Deployment name:
 #   reviewer: {capabilities: [code-review], tasksPerReplica: 5, minReplicas: 1, maxReplicas: 10}
+# Add `project: NAME` for agents outside the project `default`.
 agentScalers: {}

@@ -16,6 +16,7 @@ pub mod long_transaction;
 pub mod memory;
 pub mod peers;
 pub mod pickup;
+pub mod projects;
 pub mod realtime;
 pub mod round_trips;
 pub mod sandboxes;

@@ -38,12 +38,18 @@ pub fn run(cluster: &BenchCluster, charges: u32, report: &mut Report) -> Result<
     Ok(())
 }
 
-/// What `maintain()` does in the course of the year, in larger portions.
-fn add_up(cluster: &BenchCluster) -> Result<()> {
+/// Adds all charges to the sums that reports read.
+pub fn add_up_charges(cluster: &BenchCluster) -> Result<()> {
     let more = "select devart_private.add_up_charges(200000) > 0 or exists (
                     select from devart.charges c
                     where c.id > (select p.indexed_to from devart_private.ledger_progress p))";
     while cluster.sql(more)? == "t" {}
+    Ok(())
+}
+
+/// What `maintain()` does in the course of the year, in larger portions.
+fn add_up(cluster: &BenchCluster) -> Result<()> {
+    add_up_charges(cluster)?;
     for step in [
         "close_totals(100000, '0')",
         "fold_totals(100000)",

@@ -12,6 +12,10 @@ spec:
 {{- range $scaler.capabilities }}
 {{- $literals = append $literals (replace "'" "''" . | squote) }}
 {{- end }}
+{{- $query := printf "select devart.backlog(array[%s]::text[])" (join ", " $literals) }}
+{{- with $scaler.project }}
+{{- $query = printf "%s from set_config('devart.project', '%s', true)" $query . }}
+{{- end }}
 ---
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
@@ -32,7 +36,7 @@ spec:
         dbName: {{ trimPrefix "/" $url.path | quote }}
         sslmode: {{ regexFind "sslmode=[a-z-]+" $url.query | trimPrefix "sslmode=" | default "prefer" }}
         userName: devart_scaler
-        query: {{ printf "select devart.backlog(array[%s]::text[])" (join ", " $literals) | quote }}
+        query: {{ quote $query }}
         targetQueryValue: {{ dig "tasksPerReplica" 5 $scaler | quote }}
 {{- end }}
 {{- end }}
