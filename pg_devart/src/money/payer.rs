@@ -96,6 +96,7 @@ impl Payer {
     /// What begins when the service is paid.
     pub fn work(&self, service_id: Uuid) -> Work {
         Work {
+            project: Some(self.project_id),
             agent: self.agent_id,
             service: Some(service_id),
             task: self.task_id,

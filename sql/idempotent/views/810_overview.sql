@@ -59,7 +59,7 @@ begin
             select from devart_private.stops_in(devart.current_project()) s where s.scope = 'all'),
         'spent_today_usd', coalesce((
             select sum(u.spent_usd) from devart.usage_by('{day}', v_today, v_today) u), 0),
-        'held_usd', coalesce((select sum(s.held_usd) from devart.service_registry s), 0),
+        'held_usd', coalesce((select sum(s.held_usd) from devart.service_status s), 0),
         'limits', devart_private.nearest_limits(),
         'queue', (select jsonb_agg(to_jsonb(c) order by c.status) from devart.task_counts() c),
         'agents', devart_private.agents_by_status(),
