@@ -8,6 +8,7 @@ mod door;
 mod filters;
 mod interruptions;
 mod many;
+mod projects;
 mod rights;
 mod supabase_js;
 mod tokens;

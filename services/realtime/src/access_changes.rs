@@ -12,12 +12,18 @@ use crate::registry::{Channel, Registry};
 use crate::snapshot::until_seen;
 use crate::viewer::NotLetIn;
 
-const ROLES: (&str, &str) = ("devart", "user_roles");
+/// Each has `user_id` in its key.
+const ROLES: [(&str, &str); 4] = [
+    ("devart", "user_roles"),
+    ("devart", "project_members"),
+    ("devart_private", "billing_users"),
+    ("devart_private", "suspended_users"),
+];
 const SESSIONS: (&str, &str) = ("devart_private", "sessions");
 
 /// Whether a table decides what people see.
 pub fn decides(schema: &str, table: &str) -> bool {
-    [ROLES, SESSIONS].contains(&(schema, table))
+    (schema, table) == SESSIONS || ROLES.contains(&(schema, table))
 }
 
 /// Lets those whom a change of such a table is about join again, or nevermore.

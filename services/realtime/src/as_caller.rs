@@ -1,7 +1,7 @@
 //! Questions to the database in the role and with the claims of somebody, in one round trip.
 
 use devart_kit::db::{self, Caller, OneTrip};
-use sqlx::postgres::PgRow;
+use sqlx::postgres::{PgDatabaseError, PgRow};
 use sqlx::{AssertSqlSafe, PgPool};
 
 /// The first row of the answer. Statements of one message are one transaction, in which role and
@@ -28,6 +28,13 @@ pub async fn ask(pool: &PgPool, caller: &Caller, question: &str) -> sqlx::Result
 pub fn is_end_of_session(error: &sqlx::Error) -> bool {
     let refusal = error.as_database_error();
     refusal.is_some_and(|refusal| refusal.code().as_deref() == Some("28000"))
+}
+
+/// The message for a caller who names a project that is unknown or not theirs.
+pub fn project_refusal(error: &sqlx::Error) -> Option<&str> {
+    let refusal: &PgDatabaseError = error.as_database_error()?.try_downcast_ref()?;
+    let detail: serde_json::Value = serde_json::from_str(refusal.detail()?).ok()?;
+    (refusal.code() == "42501" && detail["field"] == "project").then(|| refusal.message())
 }
 
 /// A text as a part of SQL.

@@ -62,6 +62,8 @@ pub struct Client {
     serializer: Serializer,
     /// Counts where a channel brings no token.
     key: Arc<str>,
+    /// The name of the project of all its channels.
+    project: Option<Arc<str>>,
     queue: Arc<Queue>,
     /// By topic.
     channels: HashMap<String, Membership>,
@@ -97,12 +99,18 @@ struct Farewell {
 }
 
 impl Client {
-    pub fn new(shared: Arc<Shared>, serializer: Serializer, key: String) -> Self {
+    pub fn new(
+        shared: Arc<Shared>,
+        serializer: Serializer,
+        key: String,
+        project: Option<String>,
+    ) -> Self {
         Self {
             queue: Arc::new(Queue::new(shared.bounds)),
             shared,
             serializer,
             key: key.into(),
+            project: project.map(Arc::from),
             channels: HashMap::new(),
             known: Arc::default(),
             pending: JoinSet::new(),
@@ -248,8 +256,9 @@ impl Client {
         };
         let token = Arc::clone(&membership.token);
         let (shared, known) = (Arc::clone(&self.shared), Arc::clone(&self.known));
+        let project = self.project.clone();
         self.pending.spawn(async move {
-            let admitted = admit(&shared, &known, &token, bindings).await;
+            let admitted = admit(&shared, &known, &token, project.as_deref(), bindings).await;
             Outcome::Joined(message, admitted)
         });
     }
@@ -284,8 +293,10 @@ impl Client {
         membership.token = Arc::clone(&token);
         let (topic, join) = (topic.to_owned(), membership.join.clone());
         let shared = Arc::clone(&self.shared);
+        let project = self.project.clone();
         self.pending.spawn(async move {
-            let viewer = Viewer::let_in(&token, &shared.verifier, &shared.pool).await;
+            let viewer =
+                Viewer::let_in(&token, project.as_deref(), &shared.verifier, &shared.pool).await;
             Outcome::Renewed(topic, join, viewer)
         });
     }

@@ -38,6 +38,7 @@ pub struct Door {
 struct Parameters {
     apikey: Option<String>,
     vsn: Option<String>,
+    project: Option<String>,
 }
 
 /// The one path that there is.
@@ -70,7 +71,14 @@ async fn come_in(
         None => None,
     };
     let serializer = Serializer::of_version(parameters.vsn.as_deref());
-    let client = Client::new(Arc::clone(&door.shared), serializer, key);
+    let project = parameters.project.filter(|name| !name.is_empty());
+    if project.as_ref().is_some_and(|name| name.contains('\0')) {
+        return refusal(
+            StatusCode::BAD_REQUEST,
+            "the parameter project is not a valid name",
+        );
+    }
+    let client = Client::new(Arc::clone(&door.shared), serializer, key, project);
     upgrade
         .read_buffer_size(READ_BUFFER)
         .write_buffer_size(WRITE_BUFFER)

@@ -19,6 +19,11 @@ pub enum Message {
         change: Change,
     },
     Truncate(Vec<u32>),
+    /// From `pg_logical_emit_message`.
+    Logical {
+        prefix: String,
+        content: Bytes,
+    },
     /// Says nothing that pages are told.
     Other,
 }
@@ -113,6 +118,16 @@ pub fn read(mut bytes: Bytes) -> anyhow::Result<Message> {
             bytes.try_get_u8()?;
             let ids = (0..count).map(|_| bytes.try_get_u32());
             Message::Truncate(ids.collect::<Result<_, _>>()?)
+        }
+        b'M' => {
+            let _flags = bytes.try_get_u8()?;
+            let _position = bytes.try_get_u64()?;
+            let prefix = string(bytes)?;
+            let _length = bytes.try_get_u32()?;
+            Message::Logical {
+                prefix,
+                content: bytes.clone(),
+            }
         }
         _ => Message::Other,
     })

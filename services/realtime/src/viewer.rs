@@ -18,18 +18,20 @@ const OF_THE_TOKEN: [&str; 7] = ["exp", "iat", "nbf", "jti", "session_id", "amr"
 
 /// What an agent is for its policies; null when it may not act.
 const AGENTS_STANDING: &str = "select case when devart.my_agent_id() is null and devart.my_task_id() is null \
-     then null else '' end";
+     then null else devart.current_project()::text end";
 
-/// What a person is for most policies; fails when the session has ended.
-pub const PEOPLES_STANDING: &str = "select coalesce(devart.get_my_role()::text, '')";
+/// The results of the functions that `devart_private.realtime_view` allows in a shared check. Fails
+/// when the session has ended.
+pub const PEOPLES_STANDING: &str = "select format('%s %s %s %s', devart.current_project(), \
+     devart.get_my_role(), devart.installation_role(), devart.reads_all_costs())";
 
 /// Somebody who was let in. Whoever becomes somebody else for the policies joins again.
 #[derive(Debug)]
 pub struct Viewer {
     pub caller: Caller,
-    /// Of a person; empty without one, and for others.
+    /// The project, and the roles of a user; empty without a token.
     pub app_role: String,
-    /// By which all are alike whom policies tell apart by nothing but their role.
+    /// By which all are alike whom policies tell apart by nothing but their project and roles.
     pub by_role: Arc<str>,
     /// By which all are alike who have the same claims.
     pub by_claims: Arc<str>,
@@ -64,12 +66,20 @@ impl Viewer {
     ///
     /// # Errors
     /// When the token does not count, or its holder may not act.
-    pub async fn let_in(token: &str, verifier: &Verifier, pool: &PgPool) -> Result<Self, NotLetIn> {
+    pub async fn let_in(
+        token: &str,
+        project: Option<&str>,
+        verifier: &Verifier,
+        pool: &PgPool,
+    ) -> Result<Self, NotLetIn> {
         if token.starts_with(PUBLISHABLE) {
             let caller = Caller::new(Role::Anon, &json!({"role": "anon"}));
             return Ok(Self::new(caller, String::new()));
         }
-        let (_, caller) = verifier.verify(token).await?;
+        let (_, mut caller) = verifier.verify(token).await?;
+        if let Some(name) = project {
+            caller = caller.in_project(name);
+        }
         let app_role = standing(&caller, pool).await?;
         Ok(Self::new(caller, app_role))
     }
@@ -128,6 +138,9 @@ async fn standing(caller: &Caller, pool: &PgPool) -> Result<String, NotLetIn> {
     let answer = answer.map_err(|error| {
         if as_caller::is_end_of_session(&error) {
             return NotLetIn::Refused("the session has ended; sign in again".to_owned());
+        }
+        if let Some(message) = as_caller::project_refusal(&error) {
+            return NotLetIn::Refused(message.to_owned());
         }
         tracing::warn!(%error, "Could not authenticate the client: {error}");
         NotLetIn::Unknown

@@ -58,12 +58,22 @@ $$;
 do $$
 declare
     v_messages text := current_setting('client_min_messages');
+    v_table text;
 begin
     if not exists (select from pg_publication p where p.pubname = 'devart_realtime') then
         perform set_config('client_min_messages', 'error', true);
         create publication devart_realtime for table devart.user_roles, devart_private.sessions;
         perform set_config('client_min_messages', v_messages, true);
     end if;
+    for v_table in
+        values ('devart.project_members'), ('devart_private.billing_users'),
+            ('devart_private.suspended_users')
+        except
+        select t.schemaname || '.' || t.tablename from pg_publication_tables t
+        where t.pubname = 'devart_realtime'
+    loop
+        execute format('alter publication devart_realtime add table %s', v_table);
+    end loop;
 exception when insufficient_privilege then
     raise notice 'there is no publication for devart-realtime: %', sqlerrm;
 end

@@ -4,8 +4,8 @@
 
 -- condition: of the policies for reading; null when the role sees no row.
 -- looks_at: the columns that the condition reads.
--- by_role: whether it asks nothing about a person but their app role, so that all who have the same
---     see the same. What is not known to be so is not.
+-- by_role: whether it asks nothing about a person but their project and roles, so that all who
+--     have the same see the same. services/realtime/src/viewer.rs groups by the same functions.
 -- columns: those that the role may read.
 create or replace function devart_private.realtime_view(
     p_schema text, p_table text, p_role text,
@@ -48,8 +48,9 @@ set search_path = pg_catalog, pg_temp as $$
         not exists (
             select from used u
             where not (u.kind = 'pg_class'::regclass and u.id = v.oid)
-              and not (u.kind = 'pg_proc'::regclass
-                       and u.id = 'devart.get_my_role()'::regprocedure)
+              and not (u.kind = 'pg_proc'::regclass and u.id = any (array[
+                  'devart.get_my_role()', 'devart.current_project()', 'devart.default_project()',
+                  'devart.installation_role()', 'devart.reads_all_costs()']::regprocedure[]))
               and u.kind <> 'pg_type'::regclass)
             -- What reads claims by itself: built-in functions are no recorded dependency.
             and not exists (select from policy p where p.condition ~ 'setting|_to_xml'),

@@ -48,12 +48,13 @@ pub async fn admit(
     shared: &Shared,
     known: &Known,
     token: &Arc<str>,
+    project: Option<&str>,
     bindings: Vec<Binding>,
 ) -> Result<Admitted, String> {
     let admitted = tokio::time::timeout(PATIENCE, async {
         let epoch = until_live(shared).await;
         let mut turn = known.0.lock().await;
-        let viewer = let_in(shared, &mut turn, token, epoch).await;
+        let viewer = let_in(shared, &mut turn, token, project, epoch).await;
         let viewer = viewer.map_err(|error| error.to_string())?;
         let response = Join::response(&bindings);
         let (mut follows, mut problems) = (Vec::new(), Vec::new());
@@ -99,6 +100,7 @@ async fn let_in(
     shared: &Shared,
     known: &mut Turn<'_>,
     token: &Arc<str>,
+    project: Option<&str>,
     epoch: u64,
 ) -> Result<Arc<Viewer>, NotLetIn> {
     if let Some((of, since, viewer)) = known.as_ref()
@@ -107,7 +109,7 @@ async fn let_in(
     {
         return Ok(Arc::clone(viewer));
     }
-    let viewer = Viewer::let_in(token, &shared.verifier, &shared.pool).await?;
+    let viewer = Viewer::let_in(token, project, &shared.verifier, &shared.pool).await?;
     let viewer = Arc::new(viewer);
     if viewer.caller.role() != Role::DevartAgent.as_str() {
         **known = Some((Arc::clone(token), epoch, Arc::clone(&viewer)));

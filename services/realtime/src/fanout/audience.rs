@@ -178,14 +178,12 @@ impl<'a> Audience<'a> {
             let wanted: Vec<String> = wanted.into_iter().collect();
             let table = self.table;
             async move {
-                if let Some(seen) = group.view.known(&group.key) {
-                    return (
-                        place,
-                        Ok(wanted.into_iter().map(|row| (row, seen)).collect()),
-                    );
-                }
-                if wanted.is_empty() {
-                    return (place, Ok(HashMap::new()));
+                let known: Option<HashMap<String, bool>> = wanted
+                    .iter()
+                    .map(|row| Some((row.clone(), group.view.known(&group.key, row)?)))
+                    .collect();
+                if let Some(known) = known {
+                    return (place, Ok(known));
                 }
                 let judge = Judge {
                     pool: &fanout.pool,
@@ -195,8 +193,8 @@ impl<'a> Audience<'a> {
                     viewers: &group.viewers,
                 };
                 let seen = judge.judge(&wanted).await;
-                if let Ok([sees]) = seen.as_deref() {
-                    group.view.learn(&group.key, *sees);
+                for (row, sees) in wanted.iter().zip(seen.iter().flatten()) {
+                    group.view.learn(&group.key, row, *sees);
                 }
                 (
                     place,

@@ -11,7 +11,7 @@ use sqlx::{PgPool, Row};
 use crate::as_caller::{self, literal, quoted};
 use crate::pgoutput::{self, Value};
 use crate::table::{Kind, Shape, Table, View, write_text};
-use crate::viewer::Viewer;
+use crate::viewer::{PEOPLES_STANDING, Viewer};
 
 /// How many of a group are tried before it is given up on: one may have lost a role or a session
 /// since.
@@ -101,10 +101,11 @@ impl Judge<'_> {
             let began_at = Instant::now();
             let standing = match viewer.caller.role() {
                 "anon" => "''",
-                _ => "(select coalesce(devart.get_my_role()::text, ''))",
+                "authenticated" => PEOPLES_STANDING,
+                _ => "select devart.current_project()::text",
             };
             let question = format!(
-                "select {standing}, string_agg(case when {condition} then '1' else '0' end, '' \
+                "select ({standing}), string_agg(case when {condition} then '1' else '0' end, '' \
                  order by \"~place\") {from}"
             );
             let answer = as_caller::ask(self.pool, &viewer.caller, &question).await;
@@ -113,6 +114,7 @@ impl Judge<'_> {
             let (app_role, seen): (String, String) = match answer {
                 Ok(answer) => answer,
                 Err(error) if as_caller::is_end_of_session(&error) => continue,
+                Err(error) if as_caller::project_refusal(&error).is_some() => continue,
                 Err(error) => return verdict(error),
             };
             if app_role == viewer.app_role && seen.len() == rows.len() {

@@ -8,6 +8,9 @@ use sqlx::{FromRow, PgPool};
 
 use super::Table;
 
+/// By the viewers' project and role, then by what the condition reads of a row.
+type Verdicts = HashMap<Arc<str>, HashMap<String, bool>>;
+
 /// What a role sees of a table.
 #[derive(Debug)]
 pub struct View {
@@ -15,13 +18,13 @@ pub struct View {
     pub condition: Option<String>,
     /// Places of the columns that the condition reads.
     pub looks_at: Vec<usize>,
-    /// Whether all with the same app role see the same.
+    /// Whether all with the same project and roles see the same.
     pub by_role: bool,
     /// Places of the columns that it may read.
     pub columns: HashSet<usize>,
-    /// Where the condition asks for nothing but an app role: whether those with it see all rows, or
-    /// none.
-    by_app_role: Mutex<HashMap<Arc<str>, bool>>,
+    /// Whether the condition reads no column but `project_id`, and so has few distinct results.
+    reads_only_project: bool,
+    by_app_role: Mutex<Verdicts>,
 }
 
 /// The answer of `devart_private.realtime_view`.
@@ -52,6 +55,11 @@ impl View {
         };
         Ok(answer.columns.map(|columns| Self {
             condition: answer.condition,
+            reads_only_project: answer
+                .looks_at
+                .iter()
+                .flatten()
+                .all(|it| it == "project_id"),
             looks_at: places(&answer.looks_at.unwrap_or_default()),
             by_role: answer.by_role.unwrap_or(false),
             columns: places(&columns).into_iter().collect(),
@@ -59,20 +67,21 @@ impl View {
         }))
     }
 
-    /// Whether all with this app role see all rows, or none; none when that depends on the row, or
-    /// was not asked yet. Whoever gets another role is no more among them.
-    pub fn known(&self, app_role: &str) -> Option<bool> {
-        self.by_app_role().get(app_role).copied()
+    /// Whether viewers with this project and role see such a row, if that was asked before.
+    pub fn known(&self, app_role: &str, row: &str) -> Option<bool> {
+        self.by_app_role().get(app_role)?.get(row).copied()
     }
 
     /// Notes what was answered about a row.
-    pub fn learn(&self, app_role: &Arc<str>, sees: bool) {
-        if self.by_role && self.looks_at.is_empty() {
-            self.by_app_role().insert(Arc::clone(app_role), sees);
+    pub fn learn(&self, app_role: &Arc<str>, row: &str, sees: bool) {
+        if self.by_role && self.reads_only_project {
+            let mut known = self.by_app_role();
+            let rows = known.entry(Arc::clone(app_role)).or_default();
+            rows.insert(row.to_owned(), sees);
         }
     }
 
-    fn by_app_role(&self) -> MutexGuard<'_, HashMap<Arc<str>, bool>> {
+    fn by_app_role(&self) -> MutexGuard<'_, Verdicts> {
         self.by_app_role
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

@@ -3,6 +3,7 @@
 
 mod address;
 mod connection;
+mod deleted_task;
 mod tls;
 
 use std::collections::HashMap;
@@ -20,6 +21,7 @@ use uuid::Uuid;
 
 pub use address::Address;
 use connection::{Connection, Refusal};
+use deleted_task::DeletedTask;
 
 use crate::access_changes;
 pub use crate::backlog::{Backlog, Event, Told, Waiting, backlog};
@@ -95,7 +97,7 @@ impl Reader {
         connection
             .begin_copy(&format!(
                 "START_REPLICATION SLOT {slot} LOGICAL 0/0 (proto_version '1', \
-                 publication_names 'supabase_realtime,devart_realtime')"
+                 publication_names 'supabase_realtime,devart_realtime', messages 'true')"
             ))
             .await?;
         tracing::info!("changes come");
@@ -104,6 +106,7 @@ impl Reader {
             reader: self,
             tables: HashMap::new(),
             transaction: None,
+            deleted_task: DeletedTask::default(),
             portion: Vec::new(),
             portion_bytes: 0,
             seen: 0,
@@ -133,6 +136,7 @@ struct Session<'a> {
     reader: &'a Reader,
     tables: HashMap<u32, Arc<Table>>,
     transaction: Option<Transaction>,
+    deleted_task: DeletedTask,
     portion: Vec<Told>,
     portion_bytes: usize,
     /// Up to where the WAL was taken.
@@ -159,6 +163,7 @@ impl Session<'_> {
 
     fn take_message(&mut self, bytes: Bytes) -> anyhow::Result<()> {
         if self.is_for_nobody(&bytes) {
+            self.deleted_task = DeletedTask::default();
             return Ok(());
         }
         let length = bytes.len();
@@ -173,15 +178,17 @@ impl Session<'_> {
                 let table = Table::new(relation);
                 self.tables.insert(table.relation.id, Arc::new(table));
             }
+            Message::Logical { prefix, content } => self.deleted_task.note(&prefix, content),
             Message::Change { relation, change } => {
                 let table = self.tables.get(&relation);
-                let told = Told {
+                let mut told = Told {
                     table: Arc::clone(table.context("received a change for an unknown table")?),
                     change,
                     transaction: self
                         .transaction
                         .context("received a change outside a transaction")?,
                 };
+                self.deleted_task.complete(&mut told);
                 self.portion.push(told);
                 self.portion_bytes += length;
                 if self.portion.len() >= PORTION {
