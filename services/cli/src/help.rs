@@ -66,6 +66,7 @@ const JOBS: &[(&str, &[&str])] = &[
         "Manage access",
         &[
             "user invite ada@example.org --role supervisor",
+            "project add support --budget 500/month",
             "service-account add ci --role supervisor --scope tasks",
             "token --role viewer --hours 1",
         ],

@@ -13,8 +13,8 @@ use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, backup, budget, call, costs, github, knowledge, login, marketplace, migrate,
-    model, outbox, restore, sandbox, schedule, service, service_account, settings, stop, task,
-    telegram, token, tool, user, whoami, why, workflow,
+    model, outbox, project, restore, sandbox, schedule, service, service_account, settings, stop,
+    task, telegram, token, tool, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -24,6 +24,10 @@ use devart_operator::{names, remote};
 #[derive(Parser)]
 #[command(name = "devart", version)]
 struct Arguments {
+    /// The project to work in
+    #[arg(long, global = true, value_name = "NAME", display_order = 100)]
+    #[arg(env = "DEVART_PROJECT", hide_env_values = true)]
+    project: Option<String>,
     #[command(subcommand)]
     command: Command,
 }
@@ -86,6 +90,9 @@ enum Command {
     /// Run untrusted code in sandboxes
     #[command(subcommand)]
     Sandbox(sandbox::Sandbox),
+    /// Manage projects, their members, and billing users
+    #[command(subcommand)]
+    Project(project::Project),
     /// Manage service accounts and their keys
     #[command(subcommand)]
     ServiceAccount(service_account::ServiceAccount),
@@ -158,10 +165,31 @@ enum Agent {
     Manage(agent::Manage),
 }
 
+impl Command {
+    /// The other commands must work before the selected project exists.
+    fn works_in_a_project(&self) -> bool {
+        !matches!(
+            self,
+            Self::Project(_)
+                | Self::Login(_)
+                | Self::Logout
+                | Self::Init(_)
+                | Self::Migrate { .. }
+                | Self::Backup(_)
+                | Self::Restore(_)
+        )
+    }
+}
+
 fn main() -> ExitCode {
     let matches = help::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    devart_cli::main(|| run(arguments.command))
+    devart_cli::main(|| {
+        if arguments.command.works_in_a_project() {
+            devart_operator::project::select(arguments.project.as_deref())?;
+        }
+        run(arguments.command)
+    })
 }
 
 #[tokio::main]
@@ -183,7 +211,8 @@ async fn run(command: Command) -> Result<()> {
             print(agent::register(&name, &capabilities).await)
         }
         Command::Agent(Agent::Run(options)) => {
-            devart_runner::run(options, &remote::api_url()?, agent::register).await
+            let project = devart_operator::project::selected();
+            devart_runner::run(options, &remote::api_url()?, project, agent::register).await
         }
         Command::Agent(Agent::Manage(command)) => agent::manage(command).await,
         Command::Login(it) => login::login(&it).await,
@@ -197,6 +226,7 @@ async fn run(command: Command) -> Result<()> {
         Command::User(command) => user::run(command).await,
         Command::Call(command) => call::run(command).await,
         Command::Model(command) => model::run(command).await,
+        Command::Project(command) => project::run(command).await,
         Command::Sandbox(command) => sandbox::run(command).await,
         Command::ServiceAccount(command) => service_account::run(command).await,
         Command::Outbox(command) => outbox::run(command).await,

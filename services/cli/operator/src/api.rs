@@ -20,6 +20,8 @@ pub struct Api {
     credential: (&'static str, String),
     /// Sent with every request.
     pub idempotency_key: Option<String>,
+    /// The project of every request.
+    pub project: Option<&'static str>,
 }
 
 impl Api {
@@ -32,6 +34,7 @@ impl Api {
             url: url.to_owned(),
             credential: bearer(token),
             idempotency_key: None,
+            project: None,
         })
     }
 
@@ -145,6 +148,9 @@ impl Api {
         let (header, credential) = &self.credential;
         let request = self.client.request(method, self.at(path));
         let mut request = request.header(*header, credential);
+        if let Some(project) = self.project {
+            request = request.header("X-Devart-Project", project);
+        }
         if let Some(key) = &self.idempotency_key {
             request = request.header("Idempotency-Key", key);
         }

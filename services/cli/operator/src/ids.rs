@@ -52,6 +52,7 @@ impl GivenId {
         }
         let mut ids: Vec<Uuid> = sqlx::query_scalar(
             "select id from devart.agents where 'agent' = any ($2) and name = $1
+               and project_id = (select devart.current_project())
              union all
              select id from devart.service_registry where 'service' = any ($2) and name = $1",
         )

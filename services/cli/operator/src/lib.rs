@@ -16,6 +16,7 @@ pub mod lists;
 pub mod names;
 pub mod people;
 pub mod postgres_tools;
+pub mod project;
 pub mod remote;
 pub mod session;
 pub mod table;

@@ -40,7 +40,7 @@ impl List {
         if let Some(remote) = Remote::instead_of_database(true)? {
             return remote.list(self.path, filter).await;
         }
-        let mut connection = Target::find()?.connect().await?;
+        let mut connection = Target::find()?.connect_to_project().await?;
         let query = sqlx::query_scalar(self.sql).bind(filter);
         let items = query.fetch_one(&mut connection).await;
         let Json(items) = items.map_err(database::explain)?;
@@ -62,6 +62,8 @@ pub const STUCK: List = List {
     columns: &[("ID", "id"), ("TITLE", "title"), ("PROBLEM", "why")],
     sql: as_json!(
         "select task_id as id, 'stuck' as kind, title, problem as why, since from devart.stuck
+         where exists (select from devart.tasks t
+             where t.id = task_id and t.project_id = (select devart.current_project()))
          order by since limit 100"
     ),
 };
@@ -79,7 +81,8 @@ pub const WORKFLOWS: List = List {
     columns: &[],
     sql: as_json!(
         "select distinct on (name) id, name, version, description, is_active, definition, created_at
-         from devart.workflows order by name, version desc"
+         from devart.workflows where project_id = (select devart.current_project())
+         order by name, version desc"
     ),
 };
 
@@ -125,7 +128,8 @@ pub const SERVICE_ACCOUNTS: List = List {
     ],
     sql: as_json!(
         "select id, name, role, scopes, devart.service_account_keys(id) as keys, created_at
-         from devart.service_accounts order by name"
+         from devart.service_accounts where project_id = (select devart.current_project())
+         order by name"
     ),
 };
 
@@ -142,7 +146,8 @@ pub const SCHEDULES: List = List {
     ],
     sql: as_json!(
         "select id, name, workflow, cron, time_zone, is_active, reason, next_at
-         from devart.schedules order by name"
+         from devart.schedules where project_id = (select devart.current_project())
+         order by name"
     ),
 };
 
@@ -157,7 +162,8 @@ pub const DOCUMENTS: List = List {
     ],
     sql: as_json!(
         "select id, title, source, trust, status, error from devart.knowledge_base
-         where chunk_of is null order by id desc"
+         where chunk_of is null and project_id = (select devart.current_project())
+         order by id desc"
     ),
 };
 
@@ -174,7 +180,8 @@ pub const SANDBOXES: List = List {
     ],
     sql: as_json!(
         "select id, agent_id, status, image, cost_usd, expires_at, ended_at, reason
-         from devart.agent_sandboxes where $1 ->> 'live' is null or ended_at is null
+         from devart.agent_sandboxes where ($1 ->> 'live' is null or ended_at is null)
+           and project_id = (select devart.current_project())
          order by id desc limit 1000"
     ),
 };
@@ -202,7 +209,8 @@ pub const GITHUB_RULES: List = List {
     ],
     sql: as_json!(
         "select id, repository, event, workflow, required_capabilities, priority, trust
-         from devart.github_rules order by lower(repository), event"
+         from devart.github_rules where project_id = (select devart.current_project())
+         order by lower(repository), event"
     ),
 };
 

@@ -83,7 +83,8 @@ impl std::error::Error for Refusal {}
 impl Remote {
     /// Says on standard error which installation a command is about to change.
     pub fn announce(&self) {
-        warn!("API: {} ({})", self.api.url, self.origin);
+        let project = crate::project::suffix();
+        warn!("API: {} ({}){project}", self.api.url, self.origin);
     }
 
     /// Where the credential came from.

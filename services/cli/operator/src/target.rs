@@ -6,7 +6,9 @@ use anyhow::{Context, Result, bail};
 use devart_common::database;
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
-use sqlx::PgConnection;
+use sqlx::{Connection, PgConnection};
+
+use crate::project;
 
 const DATABASE_URL: &str = "DATABASE_URL";
 
@@ -83,8 +85,31 @@ impl Target {
 
     /// Says on standard error which database a command is about to change.
     pub fn announce(&self) -> Result<()> {
-        warn!("Database: {}", self.describe()?);
+        warn!("Database: {}{}", self.describe()?, project::suffix());
         Ok(())
+    }
+
+    /// Connects, and enters the selected project. It is a connection option, because behind a
+    /// pooler `set` would apply to other clients.
+    pub async fn connect_to_project(&self) -> Result<PgConnection> {
+        let Some(name) = project::selected() else {
+            return self.connect().await;
+        };
+        let options = database::options(&self.url)?.options([("devart.project", name)]);
+        let what = format!("could not connect to the database {}", self.describe()?);
+        let mut connection = PgConnection::connect_with(&options).await.context(what)?;
+        let current: String = sqlx::query_scalar(
+            "select name from devart.projects where id = devart.current_project()",
+        )
+        .fetch_one(&mut connection)
+        .await
+        .map_err(database::explain)?;
+        if current != name {
+            bail!(
+                "a connection pooler dropped the project. Connect directly, or use `devart login`"
+            );
+        }
+        Ok(connection)
     }
 
     /// Connects.

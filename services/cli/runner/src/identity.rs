@@ -14,20 +14,22 @@ use crate::api::Api;
 /// Returns a client whose key the API has accepted.
 pub async fn connect(
     url: &str,
+    project: Option<&str>,
     capabilities: &[String],
     program: &str,
     register: impl AsyncFnOnce(&str, &[String]) -> Result<String>,
 ) -> Result<Api> {
     if let Some(key) = variable("DEVART_API_KEY") {
         let api = Api::new(url, &key)?;
-        let checked = check(&api, capabilities).await;
+        let checked = check(&api, project, capabilities).await;
         return checked.map(|()| api).context("using DEVART_API_KEY");
     }
-    let file = key_file(url, capabilities, program)?;
+    let place = project.map_or_else(|| url.to_owned(), |name| format!("{url}/p/{name}"));
+    let file = key_file(&place, capabilities, program)?;
     if let Ok(key) = std::fs::read_to_string(&file) {
         let api = Api::new(url, &key)?;
         // Registering again after a revocation would escape the agent's budget and pauses.
-        let checked = check(&api, capabilities).await;
+        let checked = check(&api, project, capabilities).await;
         return checked.map(|()| api).with_context(|| {
             let file = file.display();
             format!("using the agent key in {file} (delete that file to register a new agent)")
@@ -43,11 +45,11 @@ pub async fn connect(
         file.display()
     );
     let api = Api::new(url, &key)?;
-    check(&api, capabilities).await.map(|()| api)
+    check(&api, project, capabilities).await.map(|()| api)
 }
 
 /// Capabilities belong to the agent's registration, so a missing one would only mean silence.
-async fn check(api: &Api, capabilities: &[String]) -> Result<()> {
+async fn check(api: &Api, project: Option<&str>, capabilities: &[String]) -> Result<()> {
     let me = api.get("/api/me").await?;
     let id = me["id"]
         .as_str()
@@ -59,6 +61,11 @@ async fn check(api: &Api, capabilities: &[String]) -> Result<()> {
         .find(|it| it["id"] == id)
         .with_context(|| format!("the agent is deactivated; run `devart agent activate {id}`"))?;
     let name = agent["name"].as_str().unwrap_or(id);
+    ensure!(
+        project.is_none_or(|it| me["project"] == it),
+        "the agent {name} belongs to another project, {}",
+        me["project"]
+    );
     let registered = agent["capabilities"].as_array();
     for capability in capabilities {
         ensure!(

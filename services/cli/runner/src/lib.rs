@@ -25,11 +25,19 @@ pub use options::Options;
 pub async fn run(
     options: Options,
     api_url: &str,
+    project: Option<&str>,
     register: impl AsyncFnOnce(&str, &[String]) -> Result<String>,
 ) -> Result<()> {
     environment::hide_own()?;
     let mut program = program::Program::new(&options)?;
-    let api = identity::connect(api_url, &options.capabilities, &program.name(), register).await?;
+    let api = identity::connect(
+        api_url,
+        project,
+        &options.capabilities,
+        &program.name(),
+        register,
+    )
+    .await?;
     program.choose_model(&api).await?;
     program.check_tools(&api).await?;
     worker::run(api, program, options).await

@@ -121,7 +121,8 @@ const WAITING: &str = "
     left join devart.tasks about on about.id = a.subject_id
     left join devart.tasks t on t.id = a.subject_id and a.action is null
     left join devart.service_registry s on s.id = t.service_id
-    where a.status = 'PENDING' and ($1 is null or a.id = $1)
+    where a.status = 'PENDING' and ($1 is null and a.project_id = (select devart.current_project())
+                                    or a.id = $1)
     order by a.id limit 1000";
 
 /// What waits for people beside approvals.

@@ -164,7 +164,8 @@ impl Rule {
 async fn list_rules(db: &mut PgConnection) -> Result<()> {
     let rules: Vec<Rule> = sqlx::query_as(
         "select repository, event, workflow, required_capabilities, priority::text, trust::text
-         from devart.github_rules order by lower(repository), event",
+         from devart.github_rules where project_id = (select devart.current_project())
+         order by lower(repository), event",
     )
     .fetch_all(db)
     .await?;
@@ -198,7 +199,8 @@ async fn set_rule(db: &mut PgConnection, it: &SetRule) -> Result<()> {
 
 async fn remove_rule(db: &mut PgConnection, repository: &str, event: &str) -> Result<()> {
     let id: Option<Uuid> = sqlx::query_scalar(
-        "select id from devart.github_rules where lower(repository) = lower($1) and event = $2",
+        "select id from devart.github_rules where lower(repository) = lower($1) and event = $2
+           and project_id = (select devart.current_project())",
     )
     .bind(repository)
     .bind(event)

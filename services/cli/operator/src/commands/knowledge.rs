@@ -205,7 +205,9 @@ async fn list(db: &mut PgConnection) -> Result<()> {
             greatest(1, (
                 select count(*) from devart.knowledge_base p where p.chunk_of = k.id)) as passages,
             k.error
-         from devart.knowledge_base k where k.chunk_of is null order by k.id desc",
+         from devart.knowledge_base k where k.chunk_of is null
+           and k.project_id = (select devart.current_project())
+         order by k.id desc",
     )
     .fetch_all(db)
     .await?;
@@ -223,7 +225,8 @@ async fn list(db: &mut PgConnection) -> Result<()> {
 async fn remove(db: &mut PgConnection, source: &str) -> Result<()> {
     let removed: Vec<bool> = sqlx::query_scalar(
         "select devart.delete_knowledge(k.id) from devart.knowledge_base k
-         where k.chunk_of is null and (k.source = $1 or k.source ^@ ($1 || '#') and k.metadata ? 'part')",
+         where k.chunk_of is null and (k.source = $1 or k.source ^@ ($1 || '#') and k.metadata ? 'part')
+           and k.project_id = (select devart.current_project())",
     )
     .bind(source)
     .fetch_all(db)

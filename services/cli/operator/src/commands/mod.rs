@@ -13,6 +13,7 @@ pub mod marketplace;
 pub mod migrate;
 pub mod model;
 pub mod outbox;
+pub mod project;
 pub mod restore;
 pub mod sandbox;
 pub mod schedule;
@@ -36,13 +37,13 @@ use crate::target::Target;
 
 /// Connects to the database of [`Target::find`], for a command that only reads.
 async fn connect() -> Result<PgConnection> {
-    Target::find()?.connect().await
+    Target::find()?.connect_to_project().await
 }
 
 /// Connects and says which database it is, for a command that changes something.
 async fn connect_to_change() -> Result<PgConnection> {
     let target = Target::find()?;
-    let connection = target.connect().await?;
+    let connection = target.connect_to_project().await?;
     target.announce()?;
     Ok(connection)
 }

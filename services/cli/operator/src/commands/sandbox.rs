@@ -167,7 +167,7 @@ const LIST: &str = "
            end as seconds_left,
            coalesce(s.reason, s.phase_reason) as why
     from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
-    where $1 or s.ended_at is null
+    where ($1 or s.ended_at is null) and s.project_id = (select devart.current_project())
     order by s.id desc limit 1000";
 
 async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
@@ -217,11 +217,14 @@ fn left(seconds: i64) -> String {
 }
 
 async fn request(db: &mut PgConnection, it: &Request) -> Result<()> {
-    let agent: Option<Uuid> = sqlx::query_scalar("select id from devart.agents where name = $1")
-        .bind(&it.agent)
-        .fetch_optional(&mut *db)
-        .await
-        .context("looking for the agent")?;
+    let agent: Option<Uuid> = sqlx::query_scalar(
+        "select id from devart.agents
+         where name = $1 and project_id = (select devart.current_project())",
+    )
+    .bind(&it.agent)
+    .fetch_optional(&mut *db)
+    .await
+    .context("looking for the agent")?;
     let agent = agent.with_context(|| format!("there is no agent {:?}", it.agent))?;
     let id: Uuid = sqlx::query_scalar(
         "select id from devart.request_sandbox(

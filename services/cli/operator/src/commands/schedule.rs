@@ -147,6 +147,7 @@ fn refusal(error: sqlx::Error) -> Error {
 async fn add(db: &mut PgConnection, it: &Add) -> Result<()> {
     let definition: Option<serde_json::Value> = sqlx::query_scalar(
         "select definition from devart.workflows where name = $1
+           and project_id = (select devart.current_project())
          order by is_active desc, version desc limit 1",
     )
     .bind(&it.workflow)
@@ -190,7 +191,7 @@ async fn list(db: &mut PgConnection) -> Result<()> {
     );
     let schedules: Vec<Row> = sqlx::query_as(
         "select name, workflow, cron, time_zone, is_active, reason, next_at
-         from devart.schedules order by name",
+         from devart.schedules where project_id = (select devart.current_project()) order by name",
     )
     .fetch_all(db)
     .await?;
@@ -207,10 +208,13 @@ async fn list(db: &mut PgConnection) -> Result<()> {
 }
 
 async fn find(db: &mut PgConnection, name: &str) -> Result<Uuid> {
-    let id = sqlx::query_scalar("select id from devart.schedules where name = $1")
-        .bind(name)
-        .fetch_optional(db)
-        .await?;
+    let id = sqlx::query_scalar(
+        "select id from devart.schedules
+         where name = $1 and project_id = (select devart.current_project())",
+    )
+    .bind(name)
+    .fetch_optional(db)
+    .await?;
     id.with_context(|| format!("there is no such schedule: {name}"))
 }
 

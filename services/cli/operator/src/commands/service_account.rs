@@ -150,6 +150,7 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
          from devart.service_accounts a
          left join lateral jsonb_to_recordset(devart.service_account_keys(a.id))
              as k (key_id text, expires_at timestamptz) on true
+         where a.project_id = (select devart.current_project())
          order by a.name, k.key_id",
     )
     .fetch_all(connection)
@@ -217,12 +218,15 @@ async fn remove(connection: &mut PgConnection, name: &str) -> Result<()> {
 }
 
 async fn id_of(connection: &mut PgConnection, name: &str) -> Result<Uuid> {
-    sqlx::query_scalar("select id from devart.service_accounts where name = $1")
-        .bind(name)
-        .fetch_optional(connection)
-        .await
-        .context("looking for the service account")?
-        .with_context(|| format!("there is no service account {name}"))
+    sqlx::query_scalar(
+        "select id from devart.service_accounts
+         where name = $1 and project_id = (select devart.current_project())",
+    )
+    .bind(name)
+    .fetch_optional(connection)
+    .await
+    .context("looking for the service account")?
+    .with_context(|| format!("there is no service account {name}"))
 }
 
 fn print_key(answer: &Value) -> Result<()> {

@@ -156,11 +156,14 @@ fn print_resumed(was_stopped: bool) {
 /// # Errors
 /// When the database does not say so.
 pub async fn still_stopped(connection: &mut sqlx::PgConnection) -> Result<()> {
-    let stops: Vec<(String, Option<Uuid>)> =
-        sqlx::query_as("select scope::text, scope_id from devart.stops order by id limit 100")
-            .fetch_all(connection)
-            .await
-            .context("listing stops and pauses")?;
+    let stops: Vec<(String, Option<Uuid>)> = sqlx::query_as(
+        "select scope::text, scope_id from devart.stops
+         where project_id is null or project_id = (select devart.current_project())
+         order by id limit 100",
+    )
+    .fetch_all(connection)
+    .await
+    .context("listing stops and pauses")?;
     for (scope, id) in stops {
         print_stop(&scope, id);
     }

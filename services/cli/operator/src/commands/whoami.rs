@@ -11,6 +11,7 @@ use crate::target::Target;
 const FIELDS: &[Column] = &[
     ("email", "email"),
     ("id", "id"),
+    ("project", "project"),
     ("role", "role"),
     ("API", "api_url"),
     ("credential", "credential"),

@@ -17,7 +17,10 @@ use crate::remote::Remote;
 use crate::table::{self, Format};
 
 const STUCK: &str = "
-    select task_id, title::text, status::text, problem from devart.stuck order by since limit 100";
+    select task_id, title::text, status::text, problem from devart.stuck
+    where exists (select from devart.tasks t
+        where t.id = task_id and t.project_id = (select devart.current_project()))
+    order by since limit 100";
 
 const ERRORS: &str = "
     select attempt, devart_private.error_summary(detail ->> 'error'), detail ->> 'error'

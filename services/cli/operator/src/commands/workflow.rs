@@ -242,6 +242,7 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
 async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32, Value)>> {
     let found = sqlx::query_as(
         "select version, definition from devart.workflows where name = $1
+           and project_id = (select devart.current_project())
          order by version desc limit 1",
     )
     .bind(definition["name"].as_str())
@@ -326,7 +327,8 @@ async fn list(db: &mut PgConnection) -> Result<()> {
         "select distinct on (w.name) w.name, w.version, w.is_active,
             (select count(*) from devart.task_templates t where t.workflow_id = w.id),
             w.description
-         from devart.workflows w order by w.name, w.version desc",
+         from devart.workflows w where w.project_id = (select devart.current_project())
+         order by w.name, w.version desc",
     )
     .fetch_all(db)
     .await?;
@@ -344,6 +346,7 @@ async fn find(db: &mut PgConnection, it: &Named) -> Result<(Uuid, Value)> {
     let found = sqlx::query_as(
         "select id, definition from devart.workflows
          where name = $1 and ($2 is null or version = $2)
+           and project_id = (select devart.current_project())
          order by is_active desc, version desc limit 1",
     )
     .bind(&it.name)

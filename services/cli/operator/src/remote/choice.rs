@@ -57,6 +57,8 @@ impl Remote {
             Ok(target) => target,
             Err(error) => return Self::without_database()?.ok_or(error),
         };
+        // The viewer's own account is a member of the default project only.
+        let role = crate::project::selected().map_or(role, |_| Role::Admin);
         let given = given_address()?;
         if let Some(remote) = given.as_deref().map(Self::at).transpose()?.flatten() {
             return Ok(remote);
@@ -131,8 +133,10 @@ impl Remote {
     }
 
     fn new(url: &str, credential: Credential, origin: String) -> Result<Self> {
+        let mut api = Api::new(url, "")?;
+        api.project = crate::project::selected();
         Ok(Self {
-            api: Api::new(url, "")?,
+            api,
             credential,
             origin,
         })

@@ -54,7 +54,8 @@ impl Store for PgConnection {
     async fn paths(&mut self, name: &str) -> Result<Vec<(String, Option<String>)>> {
         let documents: Vec<(String, Option<String>)> = sqlx::query_as(
             "select substr(k.source, char_length($1) + 2), k.metadata ->> 'folder_id'
-             from devart.knowledge_base k where k.chunk_of is null and k.source ^@ ($1 || '/')",
+             from devart.knowledge_base k where k.chunk_of is null and k.source ^@ ($1 || '/')
+               and k.project_id = (select devart.current_project())",
         )
         .bind(name)
         .fetch_all(&mut *self)
@@ -93,7 +94,8 @@ impl Store for PgConnection {
         for number in parts.len() + 1.. {
             let deleted = sqlx::query(
                 "select devart.delete_knowledge(k.id) from devart.knowledge_base k
-                 where k.chunk_of is null and k.source = $1",
+                 where k.chunk_of is null and k.source = $1
+               and k.project_id = (select devart.current_project())",
             );
             let deleted = deleted.bind(format!("{source}#{number}"));
             if deleted.fetch_optional(&mut *transaction).await?.is_none() {
@@ -112,6 +114,7 @@ impl Store for PgConnection {
             "select k.id, not k.metadata ? 'part' from devart.knowledge_base k
              where k.chunk_of is null and k.source ^@ ($1 || '/')
                and k.metadata ->> 'collection' = $1
+               and k.project_id = (select devart.current_project())
                and regexp_replace(k.source, '#[0-9]+$', '') <> all ($2)",
         )
         .bind(name)
