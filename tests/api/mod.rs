@@ -15,7 +15,7 @@ mod hostile_requests;
 mod input;
 mod kept_answers;
 mod pages;
-mod permissions;
+pub mod permissions;
 mod readiness;
 mod sessions;
 mod shares;

@@ -82,6 +82,20 @@ async fn tasks() -> Result<()> {
 }
 
 #[tokio::test]
+async fn projects() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = db.person("admin").await?;
+    let token = admin.token().expect("a user has a token");
+    let before = format!("export DEVART_TOKEN={token}");
+    let guide = include_str!("../../docs/guides/projects.md");
+    let printed = follow_with(&db, &api, guide, &before).await?;
+    assert_printed(&printed, &["dva_", "$500/month", "Archived support"]);
+    assert_printed(&printed, &["support: ['Sort the tickets']", "default: []"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn steps() -> Result<()> {
     let printed = follow(include_str!("../../docs/guides/steps.md")).await?;
     assert_eq!(printed.matches("writing the draft").count(), 1, "{printed}");

@@ -14,7 +14,7 @@ use crate::support::api::Api;
 use crate::support::http::{Answer, Http, send};
 use crate::support::queue::Claim;
 
-async fn request(client: &Http, method: &str, params: Value) -> Result<Answer> {
+pub async fn request(client: &Http, method: &str, params: Value) -> Result<Answer> {
     let body = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
     let request = client
         .request(Method::POST, "/mcp")

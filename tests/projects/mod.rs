@@ -1,5 +1,8 @@
 //! Projects: several teams in one installation.
 
+mod cli;
+mod http;
+mod http_sweep;
 mod members;
 mod stops;
 mod sweep;

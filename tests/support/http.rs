@@ -20,6 +20,7 @@ pub struct Http {
     pub base: String,
     client: Client,
     credential: Option<(&'static str, String)>,
+    project: Option<String>,
 }
 
 /// What the API answered.
@@ -52,6 +53,7 @@ impl Http {
             base,
             client: client.expect("a client without special wishes"),
             credential: None,
+            project: None,
         }
     }
 
@@ -59,6 +61,7 @@ impl Http {
     pub fn reconnected(&self) -> Self {
         Self {
             credential: self.credential.clone(),
+            project: self.project.clone(),
             ..Self::new(self.base.clone())
         }
     }
@@ -86,6 +89,14 @@ impl Http {
         let credential = Some(("x-service-key", key.to_owned()));
         Self {
             credential,
+            ..self.clone()
+        }
+    }
+
+    /// The same caller, naming a project.
+    pub fn in_project(&self, name: &str) -> Self {
+        Self {
+            project: Some(name.to_owned()),
             ..self.clone()
         }
     }
@@ -124,7 +135,10 @@ impl Http {
 
     /// A request to complete and [`send`].
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = self.client.request(method, format!("{}{path}", self.base));
+        let mut request = self.client.request(method, format!("{}{path}", self.base));
+        if let Some(name) = &self.project {
+            request = request.header("x-devart-project", name);
+        }
         match &self.credential {
             Some((header, value)) => request.header(*header, value),
             None => request,

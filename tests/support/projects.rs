@@ -54,3 +54,11 @@ impl Project {
         })
     }
 }
+
+/// The address by which a user is added to a project.
+pub async fn email_of(db: &Database, user: Caller) -> sqlx::Result<String> {
+    sqlx::query_scalar("select email::text from auth.users where id = $1")
+        .bind(user.id())
+        .fetch_one(&db.owner)
+        .await
+}

@@ -1,6 +1,6 @@
 //! Where claims wait for tasks without a database connection.
 //!
-//! Agents with the same capabilities can take the same tasks, so they wait in one group, in order
+//! Agents of one project with the same capabilities take the same tasks, and wait in one group in order
 //! of arrival. A wake-up calls one agent of each group. Who finds a task lets two more try; who
 //! finds none ends the round, and who may take none passes it on. A thousand waiting agents thus
 //! cost a few queries per wake-up and not a thousand, while a thousand new tasks still reach all of

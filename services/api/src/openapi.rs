@@ -22,7 +22,7 @@ pub const DOCS_PATH: &str = "/api/docs";
 #[openapi(
     info(
         title = "devart",
-        description = "A control plane for autonomous agents. Errors are RFC 9457 problem documents with a stable `code`. Changes accept an `Idempotency-Key` header: a repeated request returns the stored response. Lists take `limit` and `cursor`.",
+        description = "A control plane for autonomous agents. Errors are RFC 9457 problem documents with a stable `code`. Changes accept an `Idempotency-Key` header: a repeated request returns the stored response. Lists take `limit` and `cursor`. The header `X-Devart-Project: NAME` selects the project of any authenticated request. Without it, a user works in `default`, or in their first project if they have no role there. A key belongs to one project.",
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
     ),
     modifiers(&SecuritySchemes),
@@ -45,6 +45,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "marketplace", description = "Published workflows and agents"),
         (name = "stops", description = "Stop and pause"),
         (name = "settings", description = "Settings that operators may change while devart runs"),
+        (name = "projects", description = "Projects, their members, and billing users"),
         (name = "people", description = "Users, roles and the audit log"),
         (name = "sessions", description = "Logging in"),
         (name = "github", description = "Pull request rules, reviews and comments"),

@@ -26,6 +26,7 @@ const REQUEST_HEADERS: &[&str] = &[
     "prefer",
     "range",
     "range-unit",
+    "x-devart-project",
 ];
 
 /// PostgREST allows every origin by default; `API_CORS_ORIGINS` decides instead.

@@ -1,7 +1,7 @@
 //! The table of docs/operations/access.md at the API's door.
 
-mod table;
-mod things;
+pub mod table;
+pub mod things;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -26,7 +26,7 @@ const ON_TASK: usize = 7;
 /// Which of the callers has a token that is good no longer.
 const SIGNED_OUT: usize = 10;
 
-fn fill(text: &str, things: &[(&str, String)]) -> String {
+pub fn fill(text: &str, things: &[(&str, String)]) -> String {
     let replace = |text: String, (name, value): &(&str, String)| text.replace(name, value);
     let filled = things.iter().fold(text.to_owned(), replace);
     let mut members = filled.split('{').skip(1);

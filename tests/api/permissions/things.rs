@@ -5,6 +5,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use crate::support::projects::email_of;
 use crate::support::queue::{create, start};
 use crate::support::{Caller, Database};
 
@@ -65,6 +66,9 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
     }
     if names(&["flow/{own}", "agent/{own}"]) {
         publish(db, own).await?;
+    }
+    if names(&["{member}"]) {
+        things.push(("{member}", email_of(db, db.person("viewer").await?).await?));
     }
     if names(&["{guest}"]) {
         things.push(("{guest}", guest(db, own).await?.to_string()));

@@ -17,6 +17,7 @@ use crate::state::AppState;
 
 pub const AGENT_KEY: &str = "x-agent-key";
 pub const SERVICE_KEY: &str = "x-service-key";
+pub const PROJECT: &str = "x-devart-project";
 
 /// An authenticated request's way to the database.
 pub struct Session {
@@ -60,6 +61,18 @@ impl Session {
             key.authenticate(&self.pool).await?;
         }
         Ok(())
+    }
+
+    /// Moves to the project that the request names. A foreign project is refused here, because not
+    /// every query asks for the current project.
+    async fn enter_project(&mut self, headers: &HeaderMap) -> ApiResult<()> {
+        let Some(name) = headers.get(PROJECT).filter(|name| !name.is_empty()) else {
+            return Ok(());
+        };
+        let name = String::from_utf8_lossy(name.as_bytes());
+        self.caller = self.caller.clone().in_project(&name);
+        let mut db = self.begin().await?;
+        Ok(data::projects::require_current(&mut db).await?)
     }
 
     /// Refuses a token for one task once its lease is gone. Policies show it nothing then, which would
@@ -120,6 +133,7 @@ impl FromRequestParts<AppState> for Session {
         };
         session.turns.push(turns.take(session.identity.id()).await?);
         session.require_lease().await?;
+        session.enter_project(&parts.headers).await?;
         Ok(session)
     }
 }

@@ -56,6 +56,9 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
     let own = subject.argument.is_some().then_some(message);
     match code {
         "P0002" => ApiError::not_found(own.unwrap_or("not found, or not visible to you")),
+        "42501" if subject.argument.as_deref() == Some("project") => {
+            ApiError::forbidden(message).with_field("project")
+        }
         "42501" => ApiError::forbidden("you do not have permission to do this"),
         // Without our own words it is a lock that could not be had at once.
         "55P03" => own.map_or_else(ApiError::unavailable, |message| {

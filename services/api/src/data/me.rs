@@ -1,8 +1,22 @@
 //! What callers ask about themselves.
 
 use sqlx::PgConnection;
+use uuid::Uuid;
 
 use crate::model::budget::RemainingBudget;
+use crate::model::session::Me;
+
+const ME: &str = "
+    select $1::uuid as id, null::text as email, devart.get_my_role()::text as role,
+           (select p.name from devart.my_projects() p where p.id = c.id) as project,
+           c.id as project_id, devart.installation_role()::text as installation_role,
+           devart.reads_all_costs() as reads_all_costs, devart.reads_prompts() as reads_prompts
+    from devart.current_project() c (id)";
+
+/// The caller's project and rights.
+pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Me> {
+    sqlx::query_as(ME).bind(id).fetch_one(db).await
+}
 
 /// Whether the calling person is linked to somebody at Telegram.
 pub async fn has_telegram_link(db: &mut PgConnection) -> sqlx::Result<bool> {

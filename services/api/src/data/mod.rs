@@ -26,6 +26,7 @@ pub mod overview;
 pub mod page;
 pub mod people;
 pub mod prices;
+pub mod projects;
 pub mod runs;
 pub mod sandboxes;
 pub mod saved_views;

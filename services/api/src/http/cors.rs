@@ -38,6 +38,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
             header::CONTENT_TYPE,
             HeaderName::from_static("x-agent-key"),
             HeaderName::from_static("x-service-key"),
+            HeaderName::from_static("x-devart-project"),
             HeaderName::from_static("x-request-id"),
             HeaderName::from_static("idempotency-key"),
             // Sent by supabase-js.

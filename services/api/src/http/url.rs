@@ -29,6 +29,12 @@ pub struct Key(pub String);
 /// The `{owner}/{name}` of a path: an item of the marketplace.
 pub struct ItemName(pub String);
 
+/// The `{name}` of a path.
+pub struct Name(pub String);
+
+/// The `{email}` of a path, which is a valid address.
+pub struct Email(pub String);
+
 /// A query string.
 pub struct UrlQuery<T>(pub T);
 
@@ -78,6 +84,25 @@ impl<S: Send + Sync> FromRequestParts<S> for Key {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
         segment(parts, state, |name| name != "id").await.map(Self)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for Name {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
+        segment(parts, state, |name| name == "name").await.map(Self)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for Email {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
+        let text = segment(parts, state, |name| name == "email").await?;
+        let message = "email must be an email address, such as ada@example.org";
+        let address = devart_kit::mail::address(&text).map(Self);
+        address.ok_or_else(|| ApiError::invalid("email", message))
     }
 }
 

@@ -6,9 +6,15 @@ use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use serde_json::{Map, Value};
 use tower::Service;
 
-use crate::auth::session::{AGENT_KEY, SERVICE_KEY};
+use crate::auth::session::{AGENT_KEY, PROJECT, SERVICE_KEY};
 
-const FORWARDED: [&str; 4] = ["authorization", AGENT_KEY, SERVICE_KEY, "traceparent"];
+const FORWARDED: [&str; 5] = [
+    "authorization",
+    AGENT_KEY,
+    SERVICE_KEY,
+    PROJECT,
+    "traceparent",
+];
 const MAX_RESPONSE_BYTES: usize = 16 * 1024 * 1024;
 
 /// A tool's arguments.

@@ -27,6 +27,7 @@ pub mod outbox;
 pub mod overview;
 pub mod person;
 pub mod price;
+pub mod project;
 pub mod published_key;
 mod published_schema;
 pub mod run;

@@ -170,14 +170,24 @@ pub struct Providers {
 }
 
 /// The caller.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, sqlx::FromRow, ToSchema)]
 pub struct Me {
     pub id: Uuid,
     pub email: Option<String>,
-    /// `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role.
+    /// `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role in the project.
     pub role: Option<String>,
     /// Whether your account is linked to Telegram.
+    #[sqlx(default)]
     pub has_telegram_link: bool,
+    /// The name of the request's project; null if you have access to none.
+    pub project: Option<String>,
+    pub project_id: Uuid,
+    /// Your role in the project `default`, whose admins administer the installation.
+    pub installation_role: Option<String>,
+    /// Whether you may read the costs and budgets of all projects.
+    pub reads_all_costs: bool,
+    /// Whether your role may read the project's prompts and tool results.
+    pub reads_prompts: bool,
 }
 
 impl SignOutScope {

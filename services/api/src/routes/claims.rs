@@ -118,12 +118,11 @@ impl Claim<'_> {
     /// With the agents that can take the same tasks; alone when the capabilities cannot be read.
     async fn sit_down(&self) -> ApiResult<Seat> {
         let id = self.session.identity.id();
-        let capabilities =
-            data::agents::capabilities(&mut *self.session.begin().await?, id).await?;
+        let group = data::agents::claim_group(&mut *self.session.begin().await?, id).await?;
         Ok(self
             .state
             .long_poll
-            .take_seat(capabilities.unwrap_or_else(|| vec![id.to_string()])))
+            .take_seat(group.unwrap_or_else(|| vec![id.to_string()])))
     }
 
     async fn wait(&self, seat: &Seat, deadline: Instant) -> ApiResult<Vec<ClaimedTask>> {

@@ -25,29 +25,16 @@ pub fn router() -> OpenApiRouter<AppState> {
     responses((status = 200, body = Me), Problems),
 )]
 async fn me(session: Session) -> ApiResult<Json<Me>> {
-    let me = match &session.identity {
-        Identity::Agent { id } | Identity::AgentOnTask { id, .. } => Me {
-            id: *id,
-            email: None,
-            role: Some("agent".to_owned()),
-            has_telegram_link: false,
-        },
-        Identity::Person { id, email } => {
-            let mut db = session.begin().await?;
-            Me {
-                id: *id,
-                email: email.clone(),
-                role: data::me::role(&mut db).await?,
-                has_telegram_link: data::me::has_telegram_link(&mut db).await?,
-            }
+    let mut db = session.begin().await?;
+    let mut me = data::me::get(&mut db, session.identity.id()).await?;
+    match &session.identity {
+        Identity::Agent { .. } | Identity::AgentOnTask { .. } => me.role = Some("agent".to_owned()),
+        Identity::Person { email, .. } => {
+            me.email.clone_from(email);
+            me.has_telegram_link = data::me::has_telegram_link(&mut db).await?;
         }
-        Identity::ServiceAccount { id } => Me {
-            id: *id,
-            email: None,
-            role: data::me::role(&mut *session.begin().await?).await?,
-            has_telegram_link: false,
-        },
-    };
+        Identity::ServiceAccount { .. } => {}
+    }
     Ok(Json(me))
 }
 

@@ -24,6 +24,7 @@ pub mod overview;
 pub mod people;
 pub mod postgrest;
 pub mod prices;
+pub mod projects;
 pub mod published_keys;
 pub mod realtime;
 pub mod runs;
