@@ -26,7 +26,7 @@ comment on table devart.gateway_keys is 'Keys that call models and tools through
 comment on column devart.gateway_keys.user_id is 'The owner. Null for an application''s key.';
 comment on column devart.gateway_keys.prefix is 'The start of the secret.';
 comment on column devart.gateway_keys.models is 'The models that it may call. Null: all.';
-comment on column devart.gateway_keys.tools is 'The tools that it may call. Null: all allowed ones.';
+comment on column devart.gateway_keys.tools is 'The tools that it may call. Null: all allowed.';
 comment on column devart.gateway_keys.last_used_at is 'Accurate to a minute.';
 comment on column devart.projects.stores_personal_prompts is
     'Whether the prompts of personal keys are stored even if their owners have not chosen that.';

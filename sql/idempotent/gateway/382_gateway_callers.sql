@@ -129,8 +129,8 @@ end
 $$;
 
 -- The models that the caller may call, with the catalog's matches of each pattern, as an array; or
--- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's key
--- is not valid.
+-- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's
+-- key is not valid.
 drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
     p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
