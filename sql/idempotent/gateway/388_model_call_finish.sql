@@ -19,7 +19,8 @@ begin
         select c.id from devart.model_calls c left join devart.tasks t on t.id = c.task_id
         where c.id = any (p_ids) and c.task_id is not null
           and (coalesce(t.status = 'CANCELLED', true)
-               or exists (select from devart.stops s where s.scope = 'all')));
+               or exists (
+                   select from devart_private.stops_in(c.project_id) s where s.scope = 'all')));
 end
 $$;
 
