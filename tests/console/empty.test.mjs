@@ -20,6 +20,7 @@ const places = {
   "/tools": ["No tool servers yet", "*/delete_*"],
   "/sandboxes": ["No sandboxes yet"],
   "/models": ["No models yet", "qwen3"],
+  "/keys": ["No keys yet", "laptop"],
   "/calls": ["No model calls yet"],
   "/services": ["No services yet", "my-model"],
   "/services?tab=budgets": ["No additional budgets", "$100.00"],

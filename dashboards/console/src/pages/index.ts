@@ -2,6 +2,7 @@ import type { PageDefinition } from "@/routing/registry";
 import { agents } from "./agents";
 import { sandboxes } from "./sandboxes";
 import { calls } from "./calls";
+import { keys } from "./keys";
 import { models } from "./models";
 import { tools } from "./tools";
 import { costs } from "./costs";
@@ -32,6 +33,7 @@ export const pages: readonly PageDefinition[] = [
   tools,
   sandboxes,
   models,
+  keys,
   calls,
   services,
   costs,

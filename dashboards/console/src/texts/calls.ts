@@ -42,6 +42,9 @@ export const texts = {
   replayOf: (model: string) => `Replay of ${model}`,
   fallbackFor: (model: string) => `fallback for ${model}`,
   noModel: "an unnamed model",
+  caller: "Caller",
+  keyNamed: (name: string | null) => (name === null ? "A member's key" : `Key ${name}`),
+  tags: "Tags",
   modelTest: "Model test",
   statusCode: "HTTP status",
   streamed: "Streamed",
@@ -73,6 +76,6 @@ export const texts = {
   showAll: "Show full text",
   raw: "Raw request and response",
   noBodies:
-    "The request and response are not stored. They have expired, the call was refused, or the record_model_bodies setting is off.",
+    "The request and response are not stored, or your role may not read them. They expire, and are not stored for refused calls, for keys that do not store prompts, or while record_model_bodies is off.",
   stillRunning: "The request and response appear when the call ends.",
 };

@@ -84,7 +84,7 @@ export const texts = {
   taskHint:
     "Calls made in a task handler appear in the task's timeline, and are not paid for again after a crash. Set DEVART_API_URL to this console's URL.",
   patternHint: (pattern: string) => `Replace ${pattern} with the name of a matching model.`,
-  keyHint: "Set DEVART_API_KEY to an agent's API key. Provider keys stay on the gateway.",
+  keyHint: "Set DEVART_API_KEY to an agent's API key or, outside a task, to a key from the Keys page. Provider keys stay on the gateway.",
   noGateway: "The gateway's URL is not configured",
   noGatewayBody: "Start devart-gateway and set GATEWAY_URL for the API.",
   prompt: "Say hello",

@@ -6,6 +6,7 @@ export const texts = {
   services: { title: "Services", about: "Paid services, with their budgets and prices" },
   models: { title: "Models", about: "Models that agents call through the gateway" },
   calls: { title: "Calls", about: "Model calls, with their messages, tokens and cost" },
+  keys: { title: "Keys", about: "Gateway keys for you and for applications" },
   tools: { title: "Tools", about: "MCP servers that agents call through the gateway" },
   inbox: { title: "Inbox", about: "Approvals and failures that need a decision" },
   overview: { title: "Overview" },

@@ -63,6 +63,7 @@ export const texts = {
     step: "Run-once step",
     task: "Task",
     budget: "Budget",
+    allowance: "Member's budget",
     grant: "Standing approval",
     item: "Marketplace",
     failed: "Failed task",

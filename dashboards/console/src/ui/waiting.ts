@@ -18,6 +18,7 @@ const matters: Record<Matter, State> = {
   step: "person",
   task: "person",
   budget: "person",
+  allowance: "person",
   grant: "person",
   item: "person",
   failed: "failed",

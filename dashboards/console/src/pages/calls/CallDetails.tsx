@@ -107,7 +107,10 @@ function Facts({ call }: { call: Call }) {
           </EntityLink>,
         ],
         call.attempt != null && [texts.attempt, call.attempt],
-        [texts.agent, call.agent_id ? <EntityLink key="" kind="agent" id={call.agent_id} /> : texts.modelTest],
+        call.key_id
+          ? [texts.caller, texts.keyNamed(call.key)]
+          : [texts.agent, call.agent_id ? <EntityLink key="" kind="agent" id={call.agent_id} /> : texts.modelTest],
+        call.tags && [texts.tags, Object.entries(call.tags).map((tag) => tag.join("=")).join(", ")],
         (call.status_code ?? 0) >= 400 && [texts.statusCode, call.status_code],
         call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],
         call.first_byte_ms != null && [texts.firstByte, formatDuration(call.first_byte_ms)],

@@ -79,16 +79,16 @@ const columns: Column<ModelCall>[] = [
   },
   {
     id: "agent",
-    header: texts.agent,
+    header: texts.caller,
     width: "minmax(110px, 1fr)",
     from: 780,
-    cell: ({ agent_id, agent }) =>
+    cell: ({ agent_id, agent, key_id, key }) =>
       agent_id ? (
         <EntityLink kind="agent" id={agent_id}>
           {agent}
         </EntityLink>
       ) : (
-        <span className="text-muted">{texts.modelTest}</span>
+        <span className="text-muted">{key_id ? texts.keyNamed(key) : texts.modelTest}</span>
       ),
   },
   {

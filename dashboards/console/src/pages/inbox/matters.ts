@@ -10,6 +10,7 @@ const partOf: Record<Matter, Part> = {
   grant: "approvals",
   item: "approvals",
   budget: "money",
+  allowance: "money",
   command: "questions",
   publish: "questions",
   sandbox: "questions",
@@ -35,7 +36,7 @@ export function counted(items: readonly InboxItem[]): Record<Part, number> {
 
 /** The task that it is about, if it is about one. */
 export function taskIdOf({ id, kind, approval }: InboxItem): string | null {
-  if (approval) return ["grant", "item"].includes(approval.subject) ? null : approval.subject_id;
+  if (approval) return ["grant", "item", "allowance"].includes(approval.subject) ? null : approval.subject_id;
   return ["task", "starved", "stuck"].includes(kind) ? id : null;
 }
 

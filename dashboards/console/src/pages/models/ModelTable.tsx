@@ -118,11 +118,11 @@ function Actions({ model: { id, name }, onEdit, onTested }: ActionsProps) {
       <PageLink to="/calls" search={{ service_id: id }}>
         {texts.showCalls}
       </PageLink>
-      <Button size="sm" needs="admin" title={texts.testHint} isBusy={test.isBusy} onClick={() => test.start()}>
+      <Button size="sm" needs="installation" title={texts.testHint} isBusy={test.isBusy} onClick={() => test.start()}>
         {texts.test}
       </Button>
-      <IconButton size="sm" icon={Pencil} label={texts.edit} needs="admin" onClick={onEdit} />
-      <IconButton size="sm" icon={Trash2} label={texts.remove} needs="admin" isBusy={remove.isBusy} onClick={() => void ask()} />
+      <IconButton size="sm" icon={Pencil} label={texts.edit} needs="installation" onClick={onEdit} />
+      <IconButton size="sm" icon={Trash2} label={texts.remove} needs="installation" isBusy={remove.isBusy} onClick={() => void ask()} />
     </span>
   );
 }

@@ -18,14 +18,14 @@ export default function ModelsPage() {
   const [isAdding, setAdding] = useState(false);
   const [chosen, setChosen] = useState<string | null>(null);
   const add = () => setAdding(true);
-  useCommands([{ title: texts.add, keys: "c", needs: "admin", run: add }]);
+  useCommands([{ title: texts.add, keys: "c", needs: "installation", run: add }]);
   const names = models.data?.map(({ name }) => name) ?? [];
   const shown = names.find((name) => name === chosen) ?? names.find((name) => !name.includes("*")) ?? names[0];
   return (
     <Page
       title={texts.title}
       actions={
-        <Button kind="primary" icon={Plus} needs="admin" keys="c" onClick={add}>
+        <Button kind="primary" icon={Plus} needs="installation" keys="c" onClick={add}>
           {texts.add}
         </Button>
       }
