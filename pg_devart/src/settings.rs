@@ -47,6 +47,8 @@ pub struct Settings {
     pub task_messages: bool,
     /// Whether pull requests are told how the work on them stands.
     pub check_runs: bool,
+    /// Whether webhooks or traces are written for finished tasks.
+    pub announces_finished_tasks: bool,
 }
 
 /// Longer times, in seconds, are taken for mistakes: they would overflow what is reckoned in
@@ -74,6 +76,8 @@ pub fn current(session: &Session) -> Rc<Settings> {
         max_held_share: max_held_share(session),
         task_messages: topics(session).contains("rabbitmq.task"),
         check_runs: topics(session).contains("github.check"),
+        announces_finished_tasks: topics(session).contains("notify.webhook")
+            || topics(session).contains("notify.trace"),
     })
 }
 

@@ -170,6 +170,7 @@ pub async fn migrate_with_logins(url: &str) -> Result<()> {
         (bridge_login("telegram"), BRIDGE_PASSWORD),
         (bridge_login("openai"), BRIDGE_PASSWORD),
         (bridge_login("github"), BRIDGE_PASSWORD),
+        (bridge_login("notify"), BRIDGE_PASSWORD),
         (bridge_login("kubernetes"), BRIDGE_PASSWORD),
         ("devart_grafana".to_owned(), GRAFANA_PASSWORD),
         ("devart_scaler".to_owned(), SCALER_PASSWORD),

@@ -54,6 +54,7 @@ mod leftovers;
 pub mod local_runner;
 pub mod looks;
 pub mod maintenance;
+pub mod notify;
 pub mod openai;
 mod operator;
 pub mod outbox;

@@ -35,12 +35,24 @@ impl Bridge {
     /// A bridge with further environment variables.
     pub async fn start_with(database: &str, variables: &[(&str, &str)]) -> Result<Self> {
         let bind = format!("127.0.0.1:{}", ports::any_free()?);
-        let mut child = Command::new(program::path("devart-telegram")?)
-            .env("BRIDGE_DATABASE_URL", database)
-            .env("BRIDGE_BIND", &bind)
+        let mut command = Command::new(program::path("devart-telegram")?);
+        command
             .env("TELEGRAM_BOT_TOKEN", TOKEN)
             .env("TELEGRAM_CHAT_ID", "-100")
-            .env("TELEGRAM_WEBHOOK_URL", format!("http://{bind}/telegram"))
+            .env("TELEGRAM_WEBHOOK_URL", format!("http://{bind}/telegram"));
+        Self::spawn(command, database, &bind, variables).await
+    }
+
+    /// Starts any bridge's program, and waits until it responds at `bind`.
+    pub async fn spawn(
+        mut command: Command,
+        database: &str,
+        bind: &str,
+        variables: &[(&str, &str)],
+    ) -> Result<Self> {
+        let mut child = command
+            .env("BRIDGE_DATABASE_URL", database)
+            .env("BRIDGE_BIND", bind)
             .env("OUTBOX_RETRY_BASE_MS", "1")
             .env("OUTBOX_POLL_MS", "50")
             .env("RUST_LOG", "trace")
@@ -48,7 +60,7 @@ impl Bridge {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
-            .context("starting devart-telegram")?;
+            .context("starting the bridge")?;
         let log = vec![
             collect(child.stdout.take().context("its output")?),
             collect(child.stderr.take().context("its errors")?),
@@ -64,7 +76,7 @@ impl Bridge {
         let (health, child) = (&self.health, &mut self.child);
         eventually("the bridge answers", async || {
             let ended = child.try_wait().expect("the bridge is our child");
-            assert!(ended.is_none(), "devart-telegram ended: {ended:?}");
+            assert!(ended.is_none(), "the bridge ended: {ended:?}");
             health.get("/readyz").await.ok().map(drop)
         })
         .await;

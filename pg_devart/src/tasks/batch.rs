@@ -8,7 +8,7 @@ use devart_core::status::TaskStatus;
 use pgrx::datum::Uuid;
 
 use super::events::{self, Event};
-use super::{dependents, reports, sandboxes, trust};
+use super::{dependents, finished, reports, sandboxes, trust};
 use crate::pg::cached;
 use crate::pg::index::Index;
 use crate::pg::labels::Label;
@@ -113,6 +113,7 @@ fn follow_up(session: &Session, events: &[Event]) {
     let id_of = |event: &Event| event.task_id;
     let done: Vec<Uuid> = events.iter().filter(is_done).map(id_of).collect();
     sandboxes::end_of_each(session, &done);
+    finished::announce(session, &done);
     dependents::unblock_of_each(session, &done);
     reports::tell_of_each(session, &events.iter().map(id_of).collect::<Vec<_>>());
 }

@@ -14,7 +14,7 @@ use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
 use super::events::{self, Event};
-use super::{batch, dependents, next_mover, reports, runs, sandboxes, trust, waits};
+use super::{batch, dependents, finished, next_mover, reports, runs, sandboxes, trust, waits};
 use crate::direct_writes;
 use crate::money::retried;
 use crate::pg::labels::Label;
@@ -230,6 +230,9 @@ fn apply(
     }
     if let Some(message) = consequences.message {
         send(session, message, task_id);
+    }
+    if consequences.ends {
+        finished::announce(session, &[task_id]);
     }
     if consequences.blocks_dependents {
         dependents::block(session, task_id);

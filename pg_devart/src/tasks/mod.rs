@@ -35,5 +35,6 @@ mod worker;
 
 pub mod claim_counters;
 pub mod fence;
+mod finished;
 pub mod lease_refusal;
 pub mod trust;

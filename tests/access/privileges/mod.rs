@@ -582,6 +582,20 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "return_outbox",
         "task_lanes",
     ];
+    let notify = [
+        "acknowledge_outbox",
+        "claim_outbox",
+        "claim_webhooks",
+        "due_webhook_endpoints",
+        "extend_outbox",
+        "fail_outbox",
+        "is_ready",
+        "outbox_depth",
+        "readiness",
+        "record_webhooks",
+        "register_topic",
+        "return_outbox",
+    ];
     let telegram = [
         "acknowledge_outbox",
         "ask_by_telegram",
@@ -625,6 +639,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         login("devart_agent", &writers),
         login("devart_bridge_github", &github),
         login("devart_bridge_kubernetes", &kubernetes),
+        login("devart_bridge_notify", &notify),
         login("devart_bridge_openai", &openai),
         login("devart_bridge_rabbitmq", &rabbitmq),
         login("devart_bridge_telegram", &telegram),

@@ -1,0 +1,27 @@
+//! The service's settings, parsed once at start.
+
+use clap::Parser;
+use devart_kit::sidecar::SidecarArgs;
+
+use crate::links::Links;
+
+/// Sends webhooks, Slack messages and traces.
+#[derive(Debug, Clone, Parser)]
+#[command(name = "devart-notify", version)]
+pub struct Config {
+    /// Public URL of the API, for links to the console.
+    #[arg(
+        long = "public-url",
+        env = "API_PUBLIC_URL",
+        value_name = "URL",
+        default_value = "http://127.0.0.1:8080"
+    )]
+    pub links: Links,
+
+    /// Private networks that webhooks may be sent to, comma-separated, such as 10.1.0.0/16.
+    #[arg(long, env = "WEBHOOK_ALLOWED_NETWORKS", default_value = "")]
+    pub webhook_allowed_networks: String,
+
+    #[command(flatten)]
+    pub sidecar: SidecarArgs,
+}

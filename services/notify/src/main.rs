@@ -1,0 +1,5 @@
+//! The `devart-notify` process.
+
+fn main() -> anyhow::Result<()> {
+    devart_notify::main()
+}
