@@ -26,6 +26,11 @@ alter table devart.projects
 
 alter table devart.holds add column key_id uuid, add column user_id uuid, add column tags jsonb;
 alter table devart.charges add column key_id uuid, add column user_id uuid, add column tags jsonb;
+-- Exists while a month of the ledger is being thinned, and then takes its place.
+alter table if exists devart_private.charges_kept
+    add column if not exists project_id uuid not null
+        default '00000000-0000-0000-0000-000000000001',
+    add column key_id uuid, add column user_id uuid, add column tags jsonb;
 -- Partial, so that an installation with one project does not maintain it.
 create index charges_project_idx on devart.charges (project_id, service_id, created_at, id)
     where project_id <> '00000000-0000-0000-0000-000000000001';

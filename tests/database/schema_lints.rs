@@ -25,7 +25,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         "0011 function_search_path_mutable",
         "devart_private.outbox_key_lock devart_private.outbox_key_turn devart_private.price_json
-         devart.default_project devart_private.stops_in devart_private.lane_key",
+         devart_private.serves devart.default_project devart_private.stops_in devart_private.lane_key",
         "becomes part of the statements that call it, whose functions have pinned theirs",
     ),
     (
@@ -128,6 +128,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         "devart.correct_charge devart.correct_service_price devart.defer_service
          devart.add_model devart.remove_model devart.test_model devart.update_model_prices
          devart.delete_budget devart.end_service_price devart.increase_budget
+         devart.set_member_budget devart.share_service
          devart.release_charge devart.set_service_price devart.update_budget devart.update_service",
         "refuses who may not manage this money; nobody may write charges and prices by hand",
     ),
@@ -140,7 +141,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.agent_activity devart.agent_keys devart.costs_by_kind devart.health
          devart.item_figures devart.overview devart.settings devart.task_costs devart.task_counts
-         devart.usage_by",
+         devart.cost_report devart.reads_shared_costs devart.shared_services devart.usage_by",
         "adds up only for who may see it, from sums that policies would have read row by row",
     ),
     (DEFINER, "devart.search_terms", "reads no table; only calls a private function on its argument"),

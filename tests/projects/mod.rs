@@ -4,6 +4,7 @@ mod cli;
 mod http;
 mod http_sweep;
 mod members;
+mod money;
 mod stops;
 mod sweep;
 mod tasks;

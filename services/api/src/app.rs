@@ -75,6 +75,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::model_calls::router())
         .merge(routes::marketplace::router())
         .merge(routes::analytics::router())
+        .merge(routes::cost_report::router())
         .merge(routes::ledger::router())
         .merge(routes::settings::router())
         .merge(routes::stops::router())
@@ -233,6 +234,10 @@ mod tests {
             ("/api/charges/{hold_id}/release", "post"),
             ("/api/budgets", "get post"),
             ("/api/budgets/{id}", "put delete"),
+            ("/api/budgets/member-default", "get put"),
+            ("/api/services/{id}/sharing", "put"),
+            ("/api/analytics/report", "get"),
+            ("/api/analytics/report/csv", "get"),
             ("/api/analytics/task-costs", "get"),
             ("/api/analytics/service-usage", "get"),
             ("/api/analytics/waste", "get"),

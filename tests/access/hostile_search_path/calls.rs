@@ -322,6 +322,9 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.tasks t where t.id = '{message}'"),
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
+    ("authenticated", "select devart.set_member_budget(50), devart.share_service('{service}')"),
+    ("authenticated", "select devart.cost_report('{user,key,month,tag:a}')"),
+    ("authenticated", "select devart.reads_shared_costs(), devart.shared_services()"),
     ("devart_agent", "select devart.my_budgets()"),
     ("devart_agent", "select devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
         from devart.begin_tool_call('{message}', '{token}', 't') c"),

@@ -710,6 +710,14 @@ pub const MAY: &[(&str, &str)] = &[
     ("read: select from devart.usage_hours", "-+++----++-"),
     ("read: select from devart.usage_by('{day}')", "-+++----++-"),
     ("read: select from devart.service_usage", "-+++----++-"),
+    (
+        "read: select from devart.cost_report('{model}')",
+        "-+++----++-",
+    ),
+    ("select devart.reads_shared_costs()", "-+++++++++-"),
+    ("select devart.shared_services()", "-+++++++++-"),
+    ("select devart.set_member_budget(50)", "---+-----+-"),
+    ("select devart.share_service('{service}')", "---+-----+-"),
     ("read: select from devart.costs_by_kind()", "-+++----++-"),
     ("read: select from devart.task_cost_summary", "-+++----++-"),
     (
@@ -972,6 +980,7 @@ pub const GRAFANA_MAY: &[&str] = &[
     "read: select from devart.agent_sandboxes",
     "read: select from devart.usage_days",
     "read: select from devart.usage_hours",
+    "select devart.shared_services()",
     "read: select from devart.service_windows",
     "read: select from devart.expected_hours",
     "read: select from devart.spending_forecast",

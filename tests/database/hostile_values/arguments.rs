@@ -21,6 +21,11 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_item_status.version", "<item.version>"),
     ("set_item_status.status", "'deprecated'"),
     ("reset_setting.key", "'retry_base_seconds'"),
+    ("cost_report.groups", "'{project}'"),
+    ("set_member_budget.budget_usd", "50"),
+    ("set_member_budget.period", "'month'"),
+    ("share_service.shared", "true"),
+    ("share_service.projects", "'{default}'"),
     ("usage_by.groups", "'{day}'"),
     ("unflag_task.task_id", "<flagged task.id>"),
     // tools

@@ -5,13 +5,18 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Page, page};
-use crate::model::budget::{Budget, BudgetChanges, BudgetFilter, BudgetScope, NewBudget};
+use crate::model::budget::{
+    Budget, BudgetChanges, BudgetFilter, BudgetScope, MemberBudget, NewBudget,
+};
+use crate::model::service::BudgetPeriod;
 
 macro_rules! budget_columns {
     () => {
-        "id, scope::text as scope, scope_id,
-         devart.name_of_budget(scope, scope_id) as name, budget_usd, period::text as period,
-         time_zone,
+        "id, scope::text as scope, coalesce(user_id, scope_id) as scope_id,
+         devart.name_of_budget(scope, coalesce(user_id, scope_id)) as name,
+         (select p.name from devart.projects p where p.id = project_id and scope <> 'total')
+             as project,
+         from_default, budget_usd, period::text as period, time_zone,
          hard_limit, alert_thresholds, spent_usd, held_usd, window_start,
          nullif(window_end, 'infinity') as window_end, created_at"
     };
@@ -50,7 +55,16 @@ pub async fn list(
         budget_columns!(),
         " from devart.budgets where true"
     ));
-    if filter.scope.is_some() || filter.scope_id.is_some() {
+    if filter.all_projects == Some(true) || filter.scope == Some(BudgetScope::Project) {
+        if let Some(scope) = filter.scope {
+            query.push(" and scope::text = ").push_bind(scope.as_str());
+        }
+        if let Some(id) = filter.scope_id {
+            query
+                .push(" and coalesce(user_id, scope_id) = ")
+                .push_bind(id);
+        }
+    } else if filter.scope.is_some() || filter.scope_id.is_some() {
         // A policy keeps the filter from its index (sql/idempotent/money/365_budget_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_budgets(scope => ")
@@ -62,6 +76,8 @@ pub async fn list(
             .push(", max_rows => ")
             .push_bind(limit.rows() as i32)
             .push(") as f (id)))");
+    } else {
+        query.push(" and (project_id = (select devart.current_project()) or scope = 'total')");
     }
     page(db, query, filter.cursor, limit).await
 }
@@ -100,4 +116,29 @@ pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
         .execute(db)
         .await
         .map(drop)
+}
+
+/// The current project's default budget per member.
+pub async fn member_default(db: &mut PgConnection) -> sqlx::Result<MemberBudget> {
+    sqlx::query_as(
+        "select member_budget_usd as budget_usd, member_budget_period::text as period
+         from devart.projects where id = (select devart.current_project())",
+    )
+    .fetch_one(db)
+    .await
+}
+
+/// Sets or removes the current project's default budget per member.
+pub async fn set_member_default(
+    db: &mut PgConnection,
+    budget: &MemberBudget,
+) -> sqlx::Result<MemberBudget> {
+    sqlx::query_as(
+        "select member_budget_usd as budget_usd, member_budget_period::text as period
+         from devart.set_member_budget($1, $2::text::devart.budget_period)",
+    )
+    .bind(budget.budget_usd)
+    .bind(budget.period.unwrap_or(BudgetPeriod::Month).as_str())
+    .fetch_one(db)
+    .await
 }

@@ -8,7 +8,7 @@ use crate::model::ledger::{LedgerEntry, LedgerFilter};
 
 const LIST: &str = "
     select id, created_at, kind::text as kind, amount_usd, service_id,
-           (select s.name from devart.service_registry s where s.id = service_id) as service,
+           (select s.name from devart.service_status s where s.id = service_id) as service,
            task_id, agent_id, attempt, devart.readable_json(usage) as usage, delegated_from,
            corrects, reason
     from devart.charges where true";

@@ -11,6 +11,7 @@ pub mod boards;
 pub mod broker;
 pub mod budgets;
 pub mod claims;
+pub mod cost_report;
 mod error;
 pub mod gateway;
 pub mod github;

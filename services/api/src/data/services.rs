@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::page::{Limit, Listed, Page, page};
 use crate::model::service::{
     BudgetIncrease, ChargeOutcome, Deferral, NewCharge, NewService, Service, ServiceChanges,
-    ServiceFilter, ServiceStatus,
+    ServiceFilter, ServiceStatus, Sharing,
 };
 
 macro_rules! service_columns {
@@ -18,7 +18,17 @@ macro_rules! service_columns {
          hard_limit, created_at,
          case when deferred_until > now() then deferred_until end as deferred_until,
          case when deferred_until > now() then deferred_reason end as deferred_reason,
-         estimate_floor_usd"
+         estimate_floor_usd, shared,
+         case when shared_with is not null then array(
+             select p.name from devart.projects p where p.id = any (shared_with) order by p.name)
+         end as shared_with"
+    };
+}
+
+/// With the shared services whose rows the policies hide.
+macro_rules! visible_services {
+    () => {
+        "(select * from devart.service_registry union all select * from devart.shared_services())"
     };
 }
 
@@ -27,8 +37,10 @@ const STATUS: &str = concat!(
     service_columns!(),
     ", remaining_usd, used_percent, substitute_name, window_start, window_end
       from (
-          select v.*, r.deferred_reason, r.estimate_floor_usd from devart.service_status v
-          join devart.service_registry r using (id)
+          select v.*, r.deferred_reason, r.estimate_floor_usd, r.shared_with
+          from devart.service_status v join ",
+    visible_services!(),
+    " r using (id)
       ) s where true"
 );
 
@@ -44,6 +56,12 @@ const UPDATE: &str = concat!(
     "select ",
     service_columns!(),
     " from devart.update_service($1, $2)"
+);
+
+const SHARE: &str = concat!(
+    "select ",
+    service_columns!(),
+    " from devart.share_service($1, $2, $3)"
 );
 
 const INCREASE_BUDGET: &str = concat!(
@@ -83,7 +101,7 @@ impl Listed for ServiceStatus {
 
 /// The id of the service with this name, if the caller may see it.
 pub async fn id_of(db: &mut PgConnection, name: &str) -> sqlx::Result<Option<Uuid>> {
-    sqlx::query_scalar("select id from devart.service_registry where name = $1")
+    sqlx::query_scalar("select id from devart.service_status where name = $1")
         .bind(name)
         .fetch_optional(db)
         .await
@@ -98,7 +116,9 @@ pub async fn list(
     let columns = concat!(
         "select ",
         service_columns!(),
-        " from devart.service_registry where true"
+        " from ",
+        visible_services!(),
+        " s where true"
     );
     page(db, QueryBuilder::new(columns), filter.cursor, limit).await
 }
@@ -143,6 +163,16 @@ pub async fn update(
     sqlx::query_as(UPDATE)
         .bind(id)
         .bind(Json(changes))
+        .fetch_one(db)
+        .await
+}
+
+/// Sets which projects can use a service.
+pub async fn share(db: &mut PgConnection, id: Uuid, sharing: &Sharing) -> sqlx::Result<Service> {
+    sqlx::query_as(SHARE)
+        .bind(id)
+        .bind(sharing.shared)
+        .bind(&sharing.projects)
         .fetch_one(db)
         .await
 }

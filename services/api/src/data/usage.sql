@@ -8,7 +8,7 @@ select * from (
         u.workflow_id, w.name as workflow, u.kind, u.unit, u.quantity::float8 as quantity,
         u.spent_usd, u.calls
     from devart.usage_by($1, $2, $3) u
-    left join devart.service_registry s on s.id = u.service_id
+    left join devart.service_status s on s.id = u.service_id
     left join devart.agents a on a.id = u.agent_id
     left join devart.workflows w on w.id = u.workflow_id
 ) listed where true

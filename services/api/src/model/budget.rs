@@ -21,22 +21,31 @@ pub enum BudgetScope {
     Task,
     /// What a workflow run's tasks and their descendants spend.
     Run,
-    /// What the tasks that a person created and their descendants spend.
+    /// What a user's personal keys, the tasks that the user created and their descendants spend in
+    /// one project. Agents that the user registered are not covered.
     User,
     /// All spending, on every service. There is at most one.
     Total,
+    /// Everything spent in a project. Only admins of the installation set it.
+    Project,
+    /// What a gateway key spends.
+    Key,
 }
 
-/// A limit on an agent, a task, a workflow run, a user, or all spending.
+/// A limit on an agent, a task, a workflow run, a user, a key, a project, or all spending.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Budget {
     pub id: Uuid,
     pub scope: BudgetScope,
-    /// The agent's, task's, run's or user's id; the nil UUID for the total.
+    /// The id of what it limits; the nil UUID for the total.
     pub scope_id: Uuid,
-    /// The agent's name, the run's workflow, the task's title or the user's email address. Null if
-    /// it was deleted or is not visible to you.
+    /// The name of the agent, key or project, the run's workflow, the task's title or the user's
+    /// email address. Null if it was deleted or is not visible to you.
     pub name: Option<String>,
+    /// The name of its project; null for the total.
+    pub project: Option<String>,
+    /// Whether it follows the project's default budget per member.
+    pub from_default: bool,
     pub budget_usd: Usd,
     pub period: BudgetPeriod,
     pub time_zone: String,
@@ -79,7 +88,7 @@ pub struct RemainingBudgets {
 #[serde(deny_unknown_fields)]
 pub struct NewBudget {
     pub scope: BudgetScope,
-    /// Required, except for the scope `total`.
+    /// Required, except for the scope `total`, and for `project`, which defaults to the current one.
     pub scope_id: Option<Uuid>,
     #[schema(minimum = 0)]
     pub budget_usd: Usd,
@@ -122,6 +131,8 @@ pub struct BudgetFilter {
     #[param(inline)]
     pub scope: Option<BudgetScope>,
     pub scope_id: Option<Uuid>,
+    /// All projects whose budgets you may read. The scope `project` implies it.
+    pub all_projects: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
     /// `next_cursor` of the previous page.
@@ -137,13 +148,17 @@ impl BudgetScope {
             Self::Run => "run",
             Self::User => "user",
             Self::Total => "total",
+            Self::Project => "project",
+            Self::Key => "key",
         }
     }
 }
 
 impl Validate for NewBudget {
     fn validate(&self) -> ApiResult<()> {
-        match self.scope_id.is_some() || self.scope == BudgetScope::Total {
+        match self.scope_id.is_some()
+            || matches!(self.scope, BudgetScope::Total | BudgetScope::Project)
+        {
             true => Ok(()),
             false => Err(ApiError::invalid("scope_id", "scope_id must be given")),
         }
@@ -151,3 +166,16 @@ impl Validate for NewBudget {
 }
 
 impl Validate for BudgetChanges {}
+
+/// The budget of each member of a project who has none of their own.
+#[derive(Debug, Serialize, Deserialize, FromRow, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberBudget {
+    /// Null: no limit.
+    #[schema(minimum = 0)]
+    pub budget_usd: Option<Usd>,
+    /// Defaults to `month`.
+    pub period: Option<BudgetPeriod>,
+}
+
+impl Validate for MemberBudget {}

@@ -61,6 +61,10 @@ pub struct Service {
     pub deferred_reason: Option<String>,
     /// The minimum hold for a call without an estimate. If null, such calls need a cost history.
     pub estimate_floor_usd: Option<Usd>,
+    /// Whether projects share it. Members then see their own project's spending, and no budget.
+    pub shared: bool,
+    /// The projects that it is limited to. Shown to admins of the installation.
+    pub shared_with: Option<Vec<String>>,
 }
 
 /// A service and how much of its budget is left.
@@ -92,7 +96,25 @@ pub struct ServiceStatus {
     pub deferred_reason: Option<String>,
     /// The minimum hold for a call without an estimate. If null, such calls need a cost history.
     pub estimate_floor_usd: Option<Usd>,
+    /// Whether projects share it. Members then see their own project's spending, and no budget.
+    pub shared: bool,
+    /// The projects that it is limited to. Shown to admins of the installation.
+    pub shared_with: Option<Vec<String>>,
 }
+
+/// Which projects can use a service.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Sharing {
+    /// If false, only the project `default` can use it.
+    #[serde(default = "yes")]
+    #[schema(default = true)]
+    pub shared: bool,
+    /// Project names. Omit it for all projects.
+    pub projects: Option<Vec<String>>,
+}
+
+impl Validate for Sharing {}
 
 /// Defers a service, either until a time or for a duration. A past time ends the deferral.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -13,7 +13,7 @@ use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
 use crate::intake::body::NoBody;
-use crate::model::budget::{Budget, BudgetChanges, BudgetFilter, NewBudget};
+use crate::model::budget::{Budget, BudgetChanges, BudgetFilter, MemberBudget, NewBudget};
 use crate::openapi::Problems;
 use crate::state::AppState;
 
@@ -21,6 +21,7 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .routes(routes!(list, create))
         .routes(routes!(update, delete))
+        .routes(routes!(member_default, set_member_default))
 }
 
 /// List budgets
@@ -41,8 +42,9 @@ async fn list(
 
 /// Create a budget
 ///
-/// Admins only. Limits what an agent, a task, a workflow run or a user may spend, or the
-/// total over all services, beside the budgets of services.
+/// Admins only. Limits what an agent, a task, a workflow run, a user or a key may spend. Admins
+/// of the installation can also limit a project, or the total. A user's budget does not cover the
+/// agents that the user registered.
 #[utoipa::path(
     post, path = "/api/budgets", tag = "services", request_body = NewBudget,
     responses((status = 201, body = Budget), Problems),
@@ -79,5 +81,30 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
             data::budgets::delete(db, id).await?;
             Ok(Reply::no_content())
         })
+        .await
+}
+
+/// Get the default budget per member
+///
+/// Applies to each member of the project who has no budget of their own.
+#[utoipa::path(
+    get, path = "/api/budgets/member-default", tag = "services",
+    responses((status = 200, body = MemberBudget), Problems),
+)]
+async fn member_default(session: Session) -> ApiResult<Json<MemberBudget>> {
+    let mut db = session.begin().await?;
+    Ok(Json(data::budgets::member_default(&mut db).await?))
+}
+
+/// Set the default budget per member
+///
+/// Admins only. A null budget removes the default and the budgets that follow it.
+#[utoipa::path(
+    put, path = "/api/budgets/member-default", tag = "services", request_body = MemberBudget,
+    responses((status = 200, body = MemberBudget), Problems),
+)]
+async fn set_member_default(change: Change<MemberBudget>) -> ApiResult<Response> {
+    change
+        .run(async |db, budget| Reply::ok(&data::budgets::set_member_default(db, &budget).await?))
         .await
 }

@@ -10,6 +10,7 @@ pub mod boards;
 pub mod broker;
 pub mod budgets;
 pub mod claims;
+pub mod cost_report;
 pub mod gateway;
 pub mod github;
 pub mod health;

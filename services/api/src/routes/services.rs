@@ -18,7 +18,7 @@ use crate::http::url::UrlQuery;
 use crate::model::service::ServiceRef;
 use crate::model::service::{
     BudgetIncrease, ChargeOutcome, Deferral, NewCharge, NewService, Service, ServiceChanges,
-    ServiceFilter, ServiceStatus,
+    ServiceFilter, ServiceStatus, Sharing,
 };
 use crate::openapi::{Problem, Problems};
 use crate::state::AppState;
@@ -30,6 +30,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(get, update))
         .routes(routes!(increase_budget))
         .routes(routes!(defer))
+        .routes(routes!(share))
         .routes(routes!(charge))
 }
 
@@ -105,6 +106,22 @@ async fn update(service: ServiceRef, change: Change<ServiceChanges>) -> ApiResul
     let id = change.service_id(&service).await?;
     change
         .run(async |db, changes| Reply::ok(&data::services::update(db, id, &changes).await?))
+        .await
+}
+
+/// Share a service
+///
+/// Admins of the installation only. Sets which projects can use a service, model or tool server.
+#[utoipa::path(
+    put, path = "/api/services/{id}/sharing", tag = "services",
+    params(("id" = String, Path, description = "The service's id or name")),
+    request_body = Sharing,
+    responses((status = 200, body = Service), Problems),
+)]
+async fn share(service: ServiceRef, change: Change<Sharing>) -> ApiResult<Response> {
+    let id = change.service_id(&service).await?;
+    change
+        .run(async |db, sharing| Reply::ok(&data::services::share(db, id, &sharing).await?))
         .await
 }
 

@@ -134,6 +134,15 @@ impl Api {
         success(path, answer(request).await?)
     }
 
+    /// GET of a text file. Returns the status and the body, also of a refusal.
+    pub async fn download(&self, path: &str) -> Result<(u16, String)> {
+        let request = self.request(Method::GET, path, None).timeout(PATIENCE);
+        let response = request.send().await.context("the API did not respond")?;
+        let status = response.status().as_u16();
+        let body = response.text().await;
+        Ok((status, body.context("the response was interrupted")?))
+    }
+
     /// Any request. Returns the status and the body, also of a refusal.
     pub async fn send(
         &self,

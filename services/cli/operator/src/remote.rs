@@ -150,6 +150,14 @@ impl Remote {
         self.send(Method::DELETE, path, None).await
     }
 
+    /// GET of a text file, with a filter as in [`Self::list`].
+    pub async fn download(&self, path: &str, filter: &Value) -> Result<String> {
+        let path = format!("{path}?{}", query(filter));
+        let (status, text) = self.api().await?.download(&path).await?;
+        Refusal::check((status, serde_json::from_str(&text).unwrap_or_default()))?;
+        Ok(text)
+    }
+
     /// All items of a list.
     pub async fn all(&self, path: &str) -> Result<Vec<Value>> {
         self.list(path, &json!({})).await

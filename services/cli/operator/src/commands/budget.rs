@@ -1,4 +1,5 @@
-//! `devart budget`: spending limits of agents, tasks, runs, users and the installation.
+//! `devart budget`: spending limits of agents, tasks, runs, users, keys, projects and the
+//! installation.
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
@@ -11,6 +12,12 @@ use crate::api;
 use crate::ids::GivenId;
 use crate::remote::{Remote, without_nulls};
 use crate::table::{Column, Format, number};
+
+const MEMBER_DEFAULT: &str = "/api/budgets/member-default";
+
+const AGENTS_NOT_COVERED: &str = "A user's budget covers their personal keys and the tasks that \
+    they create.\nAgents that the user registered are not covered. Limit those with \
+    `devart budget set agent`.";
 
 const COLUMNS: &[Column] = &[
     ("SCOPE", "scope"),
@@ -26,7 +33,13 @@ const COLUMNS: &[Column] = &[
 #[derive(Debug, Subcommand)]
 pub enum Budget {
     /// List budgets and their spending; `service list` shows those of services
-    List(Format),
+    List {
+        /// List all projects whose budgets you may read
+        #[arg(long)]
+        all_projects: bool,
+        #[command(flatten)]
+        format: Format,
+    },
     /// Create or change a budget
     #[command(allow_missing_positional = true)]
     Set {
@@ -43,10 +56,10 @@ pub enum Budget {
 /// Whose spending a budget limits.
 #[derive(Debug, Args)]
 pub struct Owner {
-    /// What the budget limits; `total` is the whole installation
-    #[arg(value_parser = ["agent", "task", "run", "user", "total"])]
+    /// What the budget limits; `members` is the default for each member, `total` the installation
+    #[arg(value_parser = ["agent", "task", "run", "user", "members", "key", "project", "total"])]
     scope: String,
-    /// An id, an agent's name or a user's email address; omit it for `total`
+    /// An id, a name or a user's email address; omit it for `members` and `total`
     #[arg(value_parser = GivenId::or_name)]
     name: Option<GivenId>,
 }
@@ -54,10 +67,25 @@ pub struct Owner {
 /// Runs the command through the API.
 pub async fn run(command: Budget) -> Result<()> {
     match command {
-        Budget::List(format) => {
-            let budgets = Remote::to_read().await?.all("/api/budgets").await?;
-            let advice = "No budgets. Set one: devart budget set total 100/month";
-            format.list(budgets, COLUMNS, advice);
+        Budget::List {
+            all_projects,
+            format,
+        } => list(all_projects, format).await?,
+        Budget::Set {
+            owner,
+            amount: (usd, period),
+        } if owner.is_members() => {
+            let body = json!({"budget_usd": number(usd), "period": period});
+            let remote = Remote::to_change().await?;
+            print_member_default(&remote.put(MEMBER_DEFAULT, &body).await?);
+            say!("{AGENTS_NOT_COVERED}");
+        }
+        Budget::Remove(owner) if owner.is_members() => {
+            let remote = Remote::to_change().await?;
+            remote
+                .put(MEMBER_DEFAULT, &json!({"budget_usd": null}))
+                .await?;
+            say!("Removed the default budget per member.");
         }
         Budget::Set { owner, amount } => set(&owner, amount).await?,
         Budget::Remove(owner) => {
@@ -69,6 +97,45 @@ pub async fn run(command: Budget) -> Result<()> {
         }
     }
     Ok(())
+}
+
+async fn list(all_projects: bool, format: Format) -> Result<()> {
+    let remote = Remote::to_read().await?;
+    let filter = json!({"all_projects": all_projects.then_some(true)});
+    let budgets = remote.list("/api/budgets", &filter).await?;
+    let mut columns = COLUMNS.to_vec();
+    if all_projects {
+        columns.insert(0, ("PROJECT", "project"));
+    }
+    let advice = "No budgets. Set one: devart budget set total 100/month";
+    format.list(budgets, &columns, advice);
+    if !format.json && !all_projects {
+        print_member_default(&remote.get(MEMBER_DEFAULT).await?);
+    }
+    Ok(())
+}
+
+fn print_member_default(budget: &Value) {
+    Format::default().fields(budget, &[("Default per member:", "budget_usd")]);
+}
+
+/// The id of the project or active key with this name or short id.
+async fn find(remote: &Remote, kind: &str, given: &GivenId) -> Result<Uuid> {
+    let items = match kind {
+        "key" => remote.all("/api/keys").await?,
+        _ => serde_json::from_value::<Vec<Value>>(
+            remote.get("/api/projects").await?["items"].clone(),
+        )?,
+    };
+    let name = given.to_string();
+    let mut ids: Vec<Uuid> = Vec::new();
+    for item in items.iter().filter(|it| it["revoked_at"].is_null()) {
+        let id = api::text(item, "id")?;
+        if item["name"] == name || (given.is_short() && id.ends_with(&name)) {
+            ids.push(id.parse()?);
+        }
+    }
+    given.only(&ids, kind)
 }
 
 async fn set(owner: &Owner, (usd, period): (Decimal, &str)) -> Result<()> {
@@ -84,17 +151,30 @@ async fn set(owner: &Owner, (usd, period): (Decimal, &str)) -> Result<()> {
         }
     };
     Format::default().list(vec![budget], COLUMNS, "");
+    if owner.scope == "user" {
+        say!("{AGENTS_NOT_COVERED}");
+    }
     Ok(())
 }
 
 impl Owner {
+    fn is_members(&self) -> bool {
+        self.scope == "members" && self.name.is_none()
+    }
+
     async fn id(&self, remote: &Remote) -> Result<Option<Uuid>> {
         match (self.scope.as_str(), &self.name) {
             ("total", None) => Ok(None),
             ("total", Some(name)) => bail!("the total budget takes no name, but got {name}"),
+            ("members", Some(name)) => {
+                bail!("the default per member takes no name, but got {name}")
+            }
             (scope, None) => bail!("name the {scope} after the word `{scope}`"),
             ("user", Some(name)) if name.full().is_none() => {
                 remote.user(&name.to_string()).await.map(Some)
+            }
+            (kind @ ("key" | "project"), Some(name)) if name.full().is_none() => {
+                find(remote, kind, name).await.map(Some)
             }
             (scope, name) => remote.resolve_option(name.as_ref(), scope).await,
         }

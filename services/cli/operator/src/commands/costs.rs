@@ -1,5 +1,6 @@
 //! `devart costs`: what work costs, what it will, and why a task is flagged.
 
+mod report;
 mod through_api;
 
 use anyhow::{Context, Result, ensure};
@@ -25,6 +26,8 @@ pub struct Costs {
     /// Unflag the task, giving the reason why its cost is expected
     #[arg(long, value_name = "WHY", requires = "task", conflicts_with = "json", value_parser = reason)]
     unflag: Option<String>,
+    #[command(flatten)]
+    report: report::Report,
     #[command(flatten)]
     format: Format,
 }
@@ -122,6 +125,9 @@ struct Attempt {
 /// When there is no such task, it is not flagged and should be unflagged, or the database does not
 /// answer.
 pub async fn run(it: &Costs) -> Result<()> {
+    if it.report.is_wanted() {
+        return it.report.run(it.days, it.format).await;
+    }
     let remote = match it.format.json {
         true => Some(Remote::to_read().await?),
         false => Remote::instead_of_database(it.unflag.is_none())?,

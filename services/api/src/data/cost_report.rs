@@ -1,0 +1,45 @@
+//! Cost reports.
+
+use sqlx::postgres::PgArguments;
+use sqlx::{Arguments, PgConnection, QueryBuilder};
+
+use super::page::{Limit, Listed, Order, Page, page};
+use crate::model::cost_report::{ReportFilter, ReportRow};
+
+const REPORT: &str = "
+    select * from (
+        select r.ordinality as place, r.project, r.user_id, r.email, r.key_id, r.key, r.model,
+               r.month, r.day::text as day, r.tag, r.calls, r.spent_usd
+        from devart.cost_report(
+            $1, greatest($2, $4), least($3, ($4 + interval '1 month')::date - 1), $5
+        ) with ordinality r
+    ) listed where true";
+
+impl Listed for ReportRow {
+    type Place = i64;
+    const ORDER: Order = Order::By("place");
+
+    fn place(&self) -> i64 {
+        self.place
+    }
+}
+
+/// A page of a report: by time, then the most expensive first.
+pub async fn list(
+    db: &mut PgConnection,
+    filter: &ReportFilter,
+    limit: Limit,
+) -> sqlx::Result<Page<ReportRow>> {
+    let mut arguments = PgArguments::default();
+    arguments
+        .add(filter.groups())
+        .map_err(sqlx::Error::Encode)?;
+    for day in [filter.since, filter.until, filter.month] {
+        arguments.add(day).map_err(sqlx::Error::Encode)?;
+    }
+    arguments
+        .add(filter.all_projects)
+        .map_err(sqlx::Error::Encode)?;
+    let query = QueryBuilder::with_arguments(REPORT, arguments);
+    page(db, query, filter.cursor, limit).await
+}
