@@ -5,6 +5,7 @@ mod gateway;
 mod http;
 mod http_sweep;
 mod members;
+mod money;
 mod stops;
 mod sweep;
 mod tasks;
