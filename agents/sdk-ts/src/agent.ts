@@ -14,6 +14,8 @@ export interface AgentOptions {
   apiUrl?: string;
   /** The key that `devart agent register` printed. The default is the variable `DEVART_API_KEY`. */
   apiKey?: string;
+  /** The key of another project is refused. The default is the variable `DEVART_PROJECT`. */
+  project?: string;
   /** How long a request is retried while the API does not respond. The default is 30. */
   retrySeconds?: number;
   /** The default is `console`. */
@@ -34,7 +36,8 @@ export class Agent {
     const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl");
     this.#key = options.apiKey ?? required("DEVART_API_KEY", "apiKey");
     this.#fetch = options.fetch ?? fetch;
-    this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch);
+    const project = options.project ?? variable("DEVART_PROJECT");
+    this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch, project);
     this.#logger = options.logger ?? console;
   }
 

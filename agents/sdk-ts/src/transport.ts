@@ -22,7 +22,7 @@ export class Transport {
   readonly #retrySeconds: number;
   readonly #fetch: typeof fetch;
 
-  constructor(url: string, key: string, retrySeconds: number, send: typeof fetch) {
+  constructor(url: string, key: string, retrySeconds: number, send: typeof fetch, project?: string) {
     if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
       throw new TypeError("the API's URL must be like http://127.0.0.1:8080");
     }
@@ -31,6 +31,10 @@ export class Transport {
     }
     this.#url = url.replace(/(\/api)?\/*$/, "");
     this.#credential = key.includes(".") ? { Authorization: `Bearer ${key}` } : { "X-Agent-Key": key };
+    if (project !== undefined) {
+      if (!/^[!-~]+$/.test(project)) throw new TypeError('the project must be a name such as "support"');
+      this.#credential["X-Devart-Project"] = project;
+    }
     this.#retrySeconds = retrySeconds;
     this.#fetch = (...parameters) => send(...parameters);
   }

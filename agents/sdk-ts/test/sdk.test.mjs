@@ -212,3 +212,12 @@ test("the example runs on the packed package", async (t) => {
   await eventually(async () => child.exitCode ?? (await admin("GET", `/tasks/${id}`)).finished_at);
   assert.match((await assertTask(id, { status: "DONE" })).result.answer, /mock reply/);
 });
+
+test("a key works only in its project", async () => {
+  const own = await register({ project: "default" });
+  await own.create();
+  assert.equal(await own.run(() => null), 1);
+  const foreign = await register({ project: "sales" });
+  await assert.rejects(foreign.run(() => null), /project "sales"/);
+  assert.throws(() => new Agent({ apiKey: own.key, project: "two words" }), /must be a name/);
+});

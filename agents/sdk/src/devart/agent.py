@@ -31,6 +31,7 @@ class AgentSDK(Client):
             key unless the URL has a user and password. None long-polls the API instead.
         retry_seconds: how long a call retries when the API does not respond.
         json_hook: converts values that are not JSON serializable; see `json_form`.
+        project: the name of the project. The key of another project gets `Forbidden`.
 
     Raises:
         TypeError, ValueError: a URL, the key or a proxy variable is invalid.
@@ -44,13 +45,18 @@ class AgentSDK(Client):
         *,
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
+        project: str | None = None,
     ) -> None:
-        super().__init__(api_url, api_key, retry_seconds=retry_seconds, json_hook=json_hook)
+        super().__init__(
+            api_url, api_key, retry_seconds=retry_seconds, json_hook=json_hook, project=project
+        )
         self._rabbitmq_url = None if rabbitmq_url is None else arguments.broker_url(rabbitmq_url)
 
     @classmethod
     def from_env(cls: type[_AgentT]) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
+
+        DEVART_PROJECT, if set, is the `project`.
 
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.
@@ -120,7 +126,11 @@ class AgentSDK(Client):
         return Push(self, self._rabbitmq_url, prefetch, wait_seconds)
 
 
-class Environment(TypedDict):
+class _Project(TypedDict, total=False):
+    project: str
+
+
+class Environment(_Project):
     """Where to connect to, as the environment says."""
 
     api_url: str
@@ -130,11 +140,15 @@ class Environment(TypedDict):
 
 def environment() -> Environment:
     """Read the environment. Empty counts as not set."""
-    return {
+    found: Environment = {
         "api_url": _required("DEVART_API_URL"),
         "api_key": _required("DEVART_API_KEY"),
         "rabbitmq_url": os.environ.get("RABBITMQ_URL") or None,
     }
+    # Only when it is set: a subclass may not take the argument.
+    if project := os.environ.get("DEVART_PROJECT"):
+        found["project"] = project
+    return found
 
 
 def _required(name: str) -> str:

@@ -77,9 +77,15 @@ class AsyncAgentSDK(Tools):
         *,
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
+        project: str | None = None,
     ) -> None:
         self.sdk = AgentSDK(
-            api_url, api_key, rabbitmq_url, retry_seconds=retry_seconds, json_hook=json_hook
+            api_url,
+            api_key,
+            rabbitmq_url,
+            retry_seconds=retry_seconds,
+            json_hook=json_hook,
+            project=project,
         )
         self._threads: ThreadPoolExecutor | None = None
         self._process_id = os.getpid()
@@ -87,6 +93,8 @@ class AsyncAgentSDK(Tools):
     @classmethod
     def from_env(cls: type[_AgentT]) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
+
+        DEVART_PROJECT, if set, is the `project`.
 
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.

@@ -74,6 +74,7 @@ class Client(
         api_key: the key that `devart agent register` printed (`dva_...`), or a `task_token`.
         retry_seconds: how long a call retries when the API does not respond.
         json_hook: converts values that are not JSON serializable; see `json_form`.
+        project: the name of the project. The key of another project gets `Forbidden`.
 
     Raises:
         TypeError, ValueError: the URL, the key, `retry_seconds` or a proxy variable is invalid.
@@ -86,12 +87,13 @@ class Client(
         *,
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
+        project: str | None = None,
     ) -> None:
         if json_hook is not None:
             arguments.function("json_hook", json_hook)
         self._json_hook = json_hook
         api_url, api_key = arguments.api_url(api_url), arguments.api_key(api_key)
-        self._transport = Transport(api_url, api_key, json_hook)
+        self._transport = Transport(api_url, api_key, json_hook, arguments.project(project))
         self._patience = Patience(retry_seconds=arguments.seconds("retry_seconds", retry_seconds))
         self._newer_api = NewerApi()
         self._late_settlements = LateSettlements(self._settle_late)

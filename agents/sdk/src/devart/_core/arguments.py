@@ -163,6 +163,17 @@ def api_key(value: str) -> str:
     return key
 
 
+def project(value: str | None) -> str | None:
+    """Return a project's name, or None for the credential's own project."""
+    if value is None:
+        return None
+    if not isinstance(value, str):
+        raise TypeError("project must be a string")
+    if not value or not _is_printable_ascii(value) or " " in value:
+        raise ValueError(f"project must be a name such as 'support', not {value!r}")
+    return value
+
+
 def api_url(value: str) -> str:
     """Return the API's URL."""
     parts = _url("api_url", value, ("http", "https"))

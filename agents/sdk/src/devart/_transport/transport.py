@@ -63,7 +63,9 @@ class Transport:
     `read` understands it.
     """
 
-    def __init__(self, api_url: str, api_key: str, hook: Hook | None = None) -> None:
+    def __init__(
+        self, api_url: str, api_key: str, hook: Hook | None = None, project: str | None = None
+    ) -> None:
         self.api_url = api_url
         self.api_key = api_key
         """As which agent requests are sent."""
@@ -72,6 +74,8 @@ class Transport:
             "User-Agent": f"devart-python/{VERSION}",
             "Content-Type": "application/json",
         }
+        if project is not None:
+            self._headers["X-Devart-Project"] = project
         self._hook = hook
         self._closed = False
         self._connections = Connections(self._connect)
