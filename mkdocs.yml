@@ -29,6 +29,7 @@ nav:
       - guides/logs.md
       - guides/budgets.md
       - guides/costs.md
+      - guides/projects.md
       - guides/approvals.md
       - guides/workflows.md
       - guides/knowledge.md

@@ -22,13 +22,14 @@ const pages = {
   m: "Marketplace",
   h: "Health",
   f: "Grafana",
+  x: "Projects",
   p: "Users",
   u: "Audit",
   ",": "Settings",
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Costs", "Grafana", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Costs", "Grafana", "Projects", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

@@ -52,6 +52,7 @@ files! {
     the_console_works_below_a_path: "base_path.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
+    members_see_only_their_project: "projects.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"

@@ -37,7 +37,7 @@ const isLast = part === parts;
 const onlyOnce = { skip: !isLast };
 
 /** What these pages show has no page of its own. Each other one lists something that has. */
-const WHOLE = ["/", "/inbox", "/tools", "/models", "/costs", "/grafana", "/settings"];
+const WHOLE = ["/", "/inbox", "/tools", "/models", "/costs", "/grafana", "/projects", "/settings"];
 
 makeHistory();
 makeThings();

@@ -1,3 +1,4 @@
+import { projectName } from "@/lib/base-path";
 import { config } from "@/lib/config";
 import { readAnswer, writeJson } from "@/lib/json";
 import { newKey } from "@/lib/key";
@@ -54,6 +55,7 @@ async function send(method: Method, path: string, given: AnyRequest = {}): Promi
   const headers = new Headers({ accept: "application/json" });
   const token = await accessToken();
   if (token !== null) headers.set("authorization", `Bearer ${token}`);
+  if (projectName !== null) headers.set("x-devart-project", projectName);
   if (given.body !== undefined) headers.set("content-type", "application/json");
   if (method !== "get") headers.set("idempotency-key", given.key ?? newKey());
 
@@ -101,6 +103,8 @@ export const api = {
     call("post", path, given),
   put: <P extends PathOf<"put">>(path: P, ...[given]: Optional<Request<P, "put">>) =>
     call("put", path, given),
+  patch: <P extends PathOf<"patch">>(path: P, ...[given]: Optional<Request<P, "patch">>) =>
+    call("patch", path, given),
   delete: <P extends PathOf<"delete">>(path: P, ...[given]: Optional<Request<P, "delete">>) =>
     call("delete", path, given),
   /** Text as it comes, such as a log that goes on, until it ends or the signal says so. */

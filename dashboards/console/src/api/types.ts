@@ -3,7 +3,7 @@ import type { components, paths } from "./schema";
 /** Any type of the OpenAPI document: `Schemas["Task"]`. */
 export type Schemas = components["schemas"];
 
-export type Method = "get" | "post" | "put" | "delete";
+export type Method = "get" | "post" | "put" | "patch" | "delete";
 
 /** The paths that take a method. */
 export type PathOf<M extends Method> = {

@@ -1,11 +1,11 @@
 import { useEffect, useId, useMemo, useSyncExternalStore } from "react";
-import { type Role, useCan } from "@/api/roles";
+import { type Need, useCan } from "@/api/roles";
 import { useKeys } from "@/lib/keys";
 
 export interface Command {
   title: string;
   keys?: string;
-  needs?: Role;
+  needs?: Need;
   run: () => void;
   /** A heading in the palette; left out: it belongs to the page that is shown. */
   group?: string;

@@ -1,20 +1,26 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { Ellipsis, PanelLeftClose, PanelLeftOpen } from "lucide-react";
 import { useState } from "react";
-import { useCan } from "@/api/roles";
-import { withBase } from "@/lib/base-path";
+import { useCan, useMe } from "@/api/roles";
+import { basePath } from "@/lib/base-path";
 import { cx } from "@/lib/cx";
 import { allPages, type PageDefinition } from "@/routing/registry";
 import { texts } from "@/texts/app";
 import { IconButton } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { Tooltip } from "@/ui/tooltip";
+import { BILLING_PAGES } from "./project";
 
 const groups = ["work", "money", "library", "system"] as const;
 
 /** The pages that this person may see. */
 export function usePages(): PageDefinition[] {
   const can = useCan();
+  if (useMe()?.role === null && can("billing")) {
+    return allPages()
+      .filter(({ path }) => BILLING_PAGES.includes(path))
+      .map((page) => ({ ...page, hidden: false, phone: true }));
+  }
   return allPages().filter((page) => !page.needs || can(page.needs));
 }
 
@@ -41,7 +47,7 @@ export function Navigation({ isCollapsed, onToggle, counts }: NavigationProps) {
       )}
     >
       <div className={cx("flex h-11 items-center gap-2", isCollapsed ? "justify-center" : "px-4")}>
-        <img src={withBase("/icon.svg")} alt="" className="size-5" />
+        <img src={`${basePath}/icon.svg`} alt="" className="size-5" />
         {!isCollapsed && <span className="text-base font-medium">devart</span>}
       </div>
       <div className="scroll-slim flex grow flex-col gap-4 overflow-y-auto px-2 py-2">

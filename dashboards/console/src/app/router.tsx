@@ -8,7 +8,7 @@ import {
   useParams,
 } from "@tanstack/react-router";
 import { Suspense } from "react";
-import { basePath } from "@/lib/base-path";
+import { withBase } from "@/lib/base-path";
 import type { PageDefinition } from "@/routing/registry";
 import { parseSearch, stringifySearch } from "@/routing/url";
 import { AccountPage } from "@/session/account";
@@ -84,7 +84,7 @@ export function makeRouter(pages: readonly PageDefinition[]) {
   const inFrame = hasStart ? shown : [start, ...shown];
   return createRouter({
     routeTree: root.addChildren([signIn, account, frame.addChildren(inFrame)]),
-    basepath: basePath || "/",
+    basepath: withBase("") || "/",
     parseSearch,
     stringifySearch,
     defaultPreload: "intent",

@@ -11,7 +11,6 @@ import { PageLink } from "@/routing/links";
 import { signOut } from "@/session/session";
 import { texts } from "@/texts/app";
 import { Button, IconButton } from "@/ui/button";
-import { Callout } from "@/ui/callout";
 import { ConfirmHost } from "@/ui/confirm";
 import { Keys } from "@/ui/keys";
 import { Menu } from "@/ui/menu";
@@ -24,6 +23,7 @@ import { Help } from "./help";
 import { BottomBar, Navigation, usePages } from "./navigation";
 import { useOverview } from "./overview";
 import { Palette } from "./palette";
+import { InProject, ProjectSwitcher } from "./project";
 import { Shortcuts } from "./shortcuts";
 import { StopBanner, StopButton } from "./stop";
 
@@ -31,7 +31,6 @@ const COLLAPSED_KEY = "devart.navigation";
 
 /** The frame around every page. */
 export function Shell() {
-  const me = useMe();
   const overview = useOverview();
   const waiting = overview?.waiting.reduce((sum, { items }) => sum + items, 0) ?? 0;
   const [isCollapsed, setCollapsed] = useState(() => localStorage.getItem(COLLAPSED_KEY) === "1");
@@ -69,6 +68,7 @@ export function Shell() {
         />
         <div className="flex min-w-0 grow flex-col">
           <header className="flex h-11 shrink-0 items-center gap-1 border-b sm:gap-2 px-3 md:px-4">
+            <ProjectSwitcher />
             <button
               type="button"
               onClick={() => setPaletteOpen(true)}
@@ -89,14 +89,11 @@ export function Shell() {
           </header>
           <div className="relative min-h-0 grow">
             <main id="content" tabIndex={-1} className="scroll-slim h-full overflow-y-auto outline-none">
-              {me?.role === null && (
-                <div className="p-4">
-                  <Callout tone="person" title={texts.noRole} />
-                </div>
-              )}
-              <Suspense>
-                <Outlet />
-              </Suspense>
+              <InProject>
+                <Suspense>
+                  <Outlet />
+                </Suspense>
+              </InProject>
             </main>
             <Drawer />
           </div>

@@ -3,6 +3,7 @@ import { OctagonX, Play } from "lucide-react";
 import { useState } from "react";
 import { api } from "@/api/client";
 import { apiQuery } from "@/api/queries";
+import { useMe } from "@/api/roles";
 import { Actor } from "@/routing/actor";
 import { texts } from "@/texts/app";
 import { useAction } from "@/ui/actions";
@@ -22,13 +23,20 @@ export function useStops() {
   return useQuery(apiQuery("/api/stop"));
 }
 
+/** The project that a stop is limited to; null in `default`, where it can be the total stop. */
+function useStoppedProject(): string | null {
+  const name = useMe()?.project ?? null;
+  return name === "default" ? null : name;
+}
+
 /** Stops everything. It says so only when the database does. */
 export function StopButton() {
   const [isOpen, setOpen] = useState(false);
   const stops = useStops();
+  const title = useStoppedProject() ? texts.stopProject : texts.stopAction;
   const isStopped = stops.data?.stopped === true;
   useCommands([
-    !isStopped && { title: texts.stopAction, needs: "supervisor", run: () => setOpen(true) },
+    !isStopped && { title, needs: "supervisor", run: () => setOpen(true) },
   ]);
   // Without an answer it is there: better one stop too many.
   if (isStopped) return null;
@@ -50,6 +58,8 @@ export function StopButton() {
 
 function StopDialog({ onClose }: { onClose: () => void }) {
   const overview = useOverview();
+  const project = useStoppedProject();
+  const action = project ? texts.stopProject : texts.stopAction;
   const working = overview?.queue.find((it) => it.status === "IN_PROGRESS")?.tasks;
   const form = useForm({
     initial: { reason: "" },
@@ -64,9 +74,9 @@ function StopDialog({ onClose }: { onClose: () => void }) {
       onOpenChange={onClose}
       form={form}
       kind="stop"
-      title={texts.stopTitle}
+      title={project ? texts.stopProjectTitle(project) : texts.stopTitle}
       description={texts.stopBody}
-      action={form.isBusy ? texts.stopping : texts.stopAction}
+      action={form.isBusy ? texts.stopping : action}
     >
       {overview && (
         <p className="text-sm">
@@ -99,18 +109,20 @@ export function StopBanner() {
     if (isSure) release.start();
   };
   const { stopped: isStopped = false, stops: all = [] } = stops.data ?? {};
+  const stop = all.find((it) => it.scope === "all");
+  // The total stop is released in `default`.
+  const canRelease = useStoppedProject() === null || Boolean(stop?.project_id);
   useCommands([
-    isStopped && { title: texts.release, needs: "supervisor", run: () => void letGo() },
+    isStopped && canRelease && { title: texts.release, needs: "supervisor", run: () => void letGo() },
   ]);
   if (!isStopped) return null;
-  const stop = all.find((it) => it.scope === "all");
   return (
     <div
       role="alert"
       className="flex flex-wrap items-center gap-x-3 gap-y-1 bg-stop px-4 py-2 text-sm text-on-accent"
     >
       <OctagonX aria-hidden className="size-4 shrink-0" />
-      <strong className="font-medium">{texts.stopped}</strong>
+      <strong className="font-medium">{stop?.project_id ? texts.projectStopped : texts.stopped}</strong>
       {stop && (
         <span className="min-w-0 break-words">
           {stop.reason} · <Actor who={stop.stopped_by} />, <Time at={stop.stopped_at} />
@@ -121,6 +133,7 @@ export function StopBanner() {
         needs="supervisor"
         icon={Play}
         isBusy={release.isBusy}
+        blocked={!canRelease && texts.releaseElsewhere}
         className="ml-auto"
         onClick={() => void letGo()}
       >

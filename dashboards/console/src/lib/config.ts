@@ -1,4 +1,4 @@
-import { basePath, withBase } from "./base-path";
+import { basePath } from "./base-path";
 
 /** What an installation tells its console, in /config.json. What is missing is on the same origin. */
 export interface Config {
@@ -31,7 +31,7 @@ export function config(): Config {
 
 /** Reads /config.json; without one everything is on the same origin. */
 export async function loadConfig(): Promise<void> {
-  const answer = await fetch(withBase("/config.json"), { cache: "no-store" }).catch(() => null);
+  const answer = await fetch(`${basePath}/config.json`, { cache: "no-store" }).catch(() => null);
   const isJson = answer?.headers.get("content-type")?.includes("json") ?? false;
   if (answer?.ok && isJson) {
     current = withDefaults((await answer.json()) as Partial<Record<keyof Config, unknown>>);

@@ -4,7 +4,7 @@ import { useEffect, useRef } from "react";
 import { queryClient } from "@/api/queries";
 import { type Change, changeOf, matches, patched, type Row, shows } from "./change";
 import { connectionNow, setJoined, settle } from "./connection";
-import { socket } from "./socket";
+import { canFollow, socket } from "./socket";
 import { type LiveTable, liveTables, shownBy, tablesFor } from "./tables";
 
 /** How often what is seen is asked for again: after changes, and without realtime. */
@@ -50,7 +50,7 @@ function join(table: LiveTable): Followed {
     leaving: undefined,
   };
   followed.set(table, entry);
-  connect(table, entry);
+  if (canFollow()) connect(table, entry);
   return entry;
 }
 

@@ -16,6 +16,7 @@ import { marketplace } from "./marketplace";
 import { knowledge } from "./knowledge";
 import { health } from "./health";
 import { settings } from "./settings";
+import { projects } from "./projects";
 import { people } from "./people";
 import { audit } from "./audit";
 import { grafana } from "./grafana";
@@ -39,6 +40,7 @@ export const pages: readonly PageDefinition[] = [
   marketplace,
   health,
   grafana,
+  projects,
   people,
   audit,
   settings,

@@ -1,6 +1,6 @@
 import type { LucideIcon } from "lucide-react";
 import type { ComponentType } from "react";
-import type { Role } from "@/api/roles";
+import type { Need } from "@/api/roles";
 
 export interface DetailsProps {
   id: string;
@@ -22,7 +22,7 @@ export interface PageDefinition {
   go?: string;
   group: "work" | "money" | "library" | "system";
   /** Who sees it at all. */
-  needs?: Role;
+  needs?: Need;
   /** No entry in the navigation. */
   hidden?: boolean;
   /** Asked once, when /config.json is known: false, and there is no such page. */

@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { AuthError } from "@supabase/supabase-js";
 import { useState } from "react";
 import { auth } from "@/api/auth";
-import { withBase } from "@/lib/base-path";
+import { basePath, projectPath } from "@/lib/base-path";
 import { config } from "@/lib/config";
 import { useSearch } from "@/routing/url";
 import { texts } from "@/texts/session";
@@ -18,7 +18,8 @@ import { wayBack } from "./session";
 
 /** Where mailed links and GitHub lead back to: the API allows `/login` and all below it. */
 function landing(next: string, more: Record<string, string> = {}): string {
-  return `${location.origin}${withBase("/login/link")}?${new URLSearchParams({ next, ...more }).toString()}`;
+  const query = new URLSearchParams({ next: projectPath + next, ...more });
+  return `${location.origin}${basePath}/login/link?${query.toString()}`;
 }
 
 /** Throws what supabase-js hands back. */

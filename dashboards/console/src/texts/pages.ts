@@ -17,6 +17,7 @@ export const texts = {
   knowledge: { title: "Knowledge", about: "Documents that agents can search" },
   health: { title: "Health", about: "Status of devart's components" },
   settings: { title: "Settings", about: "Configuration, service accounts and rules" },
+  projects: { title: "Projects", about: "Teams, with their members and budgets" },
   people: { title: "Users", about: "Accounts, roles and invitations" },
   audit: { title: "Audit", about: "A log of changes and their authors" },
   grafana: { title: "Grafana", about: "Metrics over time" },

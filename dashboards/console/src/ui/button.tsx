@@ -1,6 +1,6 @@
 import type { LucideIcon } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
-import { type Role, useCan } from "@/api/roles";
+import { type Need, useCan } from "@/api/roles";
 import { cx } from "@/lib/cx";
 import { Tooltip } from "./tooltip";
 
@@ -13,7 +13,7 @@ export interface ButtonProps extends Omit<ComponentProps<"button">, "disabled"> 
   /** One of several ways to see something: whether it is this one. */
   pressed?: boolean;
   /** Below this role there is no such button. */
-  needs?: Role;
+  needs?: Need;
   /** Why it cannot be pressed now. */
   blocked?: string | false | null;
   /** The key that does the same; shown in the tooltip. */

@@ -1,7 +1,7 @@
 import type { LucideIcon } from "lucide-react";
 import { DropdownMenu, Popover as RadixPopover } from "radix-ui";
 import type { ReactElement, ReactNode } from "react";
-import { type Role, useCan } from "@/api/roles";
+import { type Need, useCan } from "@/api/roles";
 import { cx } from "@/lib/cx";
 import { Keys } from "./keys";
 import { itemClass, menuClass } from "./menu-look";
@@ -10,7 +10,7 @@ export interface MenuItem {
   label: ReactNode;
   icon?: LucideIcon;
   run: () => void;
-  needs?: Role;
+  needs?: Need;
   /** Why it cannot be chosen now. */
   blocked?: string | false | null;
   keys?: string;

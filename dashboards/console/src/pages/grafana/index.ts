@@ -8,6 +8,7 @@ export const grafana = definePage({
   icon: ChartSpline,
   go: "f",
   group: "system",
+  needs: "default-member",
   exists: () => config().grafana_url !== null,
   load: () => import("./GrafanaPage"),
 });

@@ -19,7 +19,7 @@ export default function HealthPage() {
         label={texts.title}
         tabs={[
           { id: "parts", label: texts.parts, content: <Parts /> },
-          can("admin") && {
+          can("installation") && {
             id: "dead",
             label: texts.dead,
             count: buried || undefined,

@@ -38,15 +38,15 @@ function Actions({ message: { id, topic } }: { message: Message }) {
   const onPurge = () =>
     void purge(buried, texts.messagesOf(1, topic)).then((isPurged) => isPurged && close());
   useCommands([
-    { title: texts.replay, keys: "r", needs: "admin", run: onReplay },
-    { title: texts.purge, needs: "admin", run: onPurge },
+    { title: texts.replay, keys: "r", needs: "installation", run: onReplay },
+    { title: texts.purge, needs: "installation", run: onPurge },
   ]);
   return (
     <>
-      <Button size="sm" icon={RotateCw} needs="admin" keys="r" isBusy={isBusy} onClick={onReplay}>
+      <Button size="sm" icon={RotateCw} needs="installation" keys="r" isBusy={isBusy} onClick={onReplay}>
         {texts.replay}
       </Button>
-      <Button size="sm" icon={Trash2} needs="admin" isBusy={isBusy} onClick={onPurge}>
+      <Button size="sm" icon={Trash2} needs="installation" isBusy={isBusy} onClick={onPurge}>
         {texts.purge}
       </Button>
     </>

@@ -92,10 +92,10 @@ function Actions({ topic: { topic, buried } }: { topic: Topic }) {
     <Menu
       trigger={<IconButton icon={Ellipsis} size="sm" label={texts.actionsFor(topic)} />}
       items={[
-        { label: texts.replayAll, needs: "admin", run: () => replay({ topic }) },
+        { label: texts.replayAll, needs: "installation", run: () => replay({ topic }) },
         {
           label: texts.purgeAll,
-          needs: "admin",
+          needs: "installation",
           run: () => void purge({ topic }, texts.messagesOf(buried, topic)),
         },
       ]}

@@ -35,7 +35,7 @@ function Loading() {
 }
 
 function Troubles({ health }: { health: Health }) {
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
   const down = health.bridges.filter((it) => bridgeState(it) === "failed");
   const impaired = sidecarsOf(health).filter((it) => bridgeState(it) === "person");
   const { buried } = totalsOf(health);

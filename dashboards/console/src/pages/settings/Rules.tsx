@@ -29,7 +29,7 @@ export function Rules() {
   const rules = useList("/api/github/rules");
   const [edited, setEdited] = useState<Rule | "new" | null>(null);
   const add = () => setEdited("new");
-  useCommands([{ title: words.add, needs: "admin", run: add }]);
+  useCommands([{ title: words.add, needs: "installation", run: add }]);
   return (
     <div className="flex flex-col gap-4 pb-6">
       <Card
@@ -38,7 +38,7 @@ export function Rules() {
         actions={
           <>
             <News count={rules.news} show={rules.showNews} className="" />
-            <Button size="sm" icon={Plus} needs="admin" onClick={add}>
+            <Button size="sm" icon={Plus} needs="installation" onClick={add}>
               {words.add}
             </Button>
           </>
@@ -132,8 +132,8 @@ function Actions({ rule: { id, repository }, edit }: { rule: Rule; edit: () => v
     <Menu
       trigger={<IconButton icon={Ellipsis} size="sm" label={texts.actionsFor(repository)} />}
       items={[
-        { label: words.edit, icon: Pencil, needs: "admin", run: edit },
-        { label: words.remove, icon: Trash2, needs: "admin", run: () => remove.start() },
+        { label: words.edit, icon: Pencil, needs: "installation", run: edit },
+        { label: words.remove, icon: Trash2, needs: "installation", run: () => remove.start() },
       ]}
     />
   );

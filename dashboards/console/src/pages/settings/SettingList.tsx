@@ -17,7 +17,7 @@ export function SettingList() {
   useCommands(
     (settings.data?.items ?? []).map((setting) => ({
       title: texts.editSetting(setting.key),
-      needs: "admin",
+      needs: "installation",
       run: () => setEdited(setting),
     })),
   );
@@ -66,7 +66,7 @@ function Groups({ settings, edit, clear }: GroupsProps) {
 
 function Row({ setting, edit }: { setting: Setting; edit: () => void }) {
   const { key, value, unit, description, default_value } = setting;
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
   const allowed = allowedWords(setting.schema as JsonSchema, unit);
   const isDefault = isSameJson(value, default_value);
   const words = valueWords(value, unit);

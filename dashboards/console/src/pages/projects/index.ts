@@ -1,0 +1,12 @@
+import { Folders } from "lucide-react";
+import { definePage } from "@/app";
+import { texts } from "@/texts/pages";
+
+export const projects = definePage({
+  path: "/projects",
+  ...texts.projects,
+  icon: Folders,
+  go: "x",
+  group: "system",
+  load: () => import("./ProjectsPage"),
+});

@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { inspect } from "./inspection.mjs";
+import { account, createTask, isLive, isLoaded, signedIn, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
+
+const [lead, finance] = [account("viewer"), account("viewer")];
+sql("delete from devart.user_roles where role = 'viewer'");
+sql("insert into devart.tasks (title) values ('Plan the merger')");
+await startRealtime();
+const admin = await signedIn("admin", "/projects");
+const member = await visitor();
+
+const switcher = (page) => page.getByRole("button", { name: /^Project: / });
+
+async function submit(name, fields, role) {
+  await admin.getByRole("button", { name }).click();
+  const form = admin.getByRole("dialog", { name });
+  for (const [label, value] of Object.entries(fields)) await form.getByLabel(label).fill(value);
+  if (role) {
+    await form.getByLabel("Role").click();
+    await admin.getByRole("option", { name: role }).click();
+  }
+  await form.getByRole("button", { name }).click();
+  await form.waitFor({ state: "hidden" });
+}
+
+test("an admin creates a project, switches to it and adds members", async () => {
+  await admin.getByRole("link", { name: "default" }).waitFor();
+  assert.equal(await switcher(admin).count(), 0);
+  await submit("Create project", { Name: "support", Budget: "500" });
+  await admin.getByText("$500.00").waitFor();
+  await switcher(admin).click();
+  await admin.getByRole("menuitem", { name: "support" }).click();
+  await admin.waitForURL("**/p/support/projects");
+  await submit("Set budget", { Budget: "600" });
+  await admin.getByText("$600.00").waitFor();
+  await submit("Add member", { Email: lead }, /^Admin/);
+  await submit("Add member", { Email: "new@example.org" });
+  await admin.getByText("No email was sent").waitFor();
+  await submit("Add billing user", { Email: finance });
+  await admin.getByText(finance).waitFor();
+  await inspect(admin, "projects");
+});
+
+test("a link leads a member into the project, where changes arrive live", async () => {
+  await member.goto("/p/support/tasks");
+  await signIn(member, lead);
+  await isLive(member);
+  await createTask(member, "Sort the tickets");
+  await member.getByText("Sort the tickets").first().waitFor();
+  sql("update devart.tasks set title = title || ' today'");
+  await member.getByText("Sort the tickets today").first().waitFor();
+  assert.equal(await member.getByText("Plan the merger").count(), 0);
+});
+
+test("a project's admin sets the prompt role and cannot administer the installation", async () => {
+  await member.goto("/projects");
+  await member.waitForURL("**/p/support/projects");
+  await member.getByLabel("Prompt role").click();
+  await member.getByRole("option", { name: "Supervisor" }).click();
+  await member.getByText("Project updated").first().waitFor();
+  assert.equal(sql("select prompt_role from devart.projects where name = 'support'"), "supervisor");
+  const hidden = /Create project|Set budget|Archive|Add billing user|Grafana|^default$/;
+  assert.deepEqual(await member.getByText(hidden).allInnerTexts(), []);
+});
+
+test("no page asks for something that a project's admin is refused", async () => {
+  const refused = new Set();
+  member.on("response", (it) => it.status() >= 400 && refused.add(it.url()));
+  for (const link of await member.getByRole("navigation").getByRole("link").all()) {
+    await link.click();
+    await member.getByRole("heading", { level: 1, name: await link.innerText() }).waitFor();
+    await isLoaded(member);
+  }
+  assert.deepEqual([...refused], []);
+});
+
+test("a removed member's open page says so", async () => {
+  await admin.getByRole("button", { name: `Remove ${lead}` }).click();
+  await admin.getByRole("button", { name: "Remove member" }).click();
+  await member.getByRole("link", { name: "Go to your projects" }).waitFor();
+  await inspect(member, "projects-refused");
+});
+
+test("a billing user without a role sees costs and budgets only", async () => {
+  const page = await visitor();
+  await page.goto("/");
+  await signIn(page, finance);
+  await page.waitForURL("**/costs/report");
+  await isLoaded(page);
+  const links = page.getByRole("navigation").getByRole("link");
+  assert.equal(await links.count(), 2);
+  await links.getByText("Projects").click();
+  await page.getByText("$600.00").waitFor();
+  await inspect(page, "projects-billing");
+});
