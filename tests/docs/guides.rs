@@ -59,6 +59,14 @@ async fn tools() -> Result<()> {
 }
 
 #[tokio::test]
+async fn keys() -> Result<()> {
+    let guide = include_str!("../../docs/guides/keys.md").replace("smart", "mock");
+    let (printed, _) = follow_with_gateway(&guide).await?;
+    assert_printed(&printed, &["dvk_", "$50/month", "in the project's inbox"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn gateway() -> Result<()> {
     let guide = include_str!("../../docs/guides/gateway.md");
     let (printed, calls) = follow_with_gateway(guide).await?;
