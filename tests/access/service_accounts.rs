@@ -301,6 +301,7 @@ const SETTINGS: &[(&str, bool)] = &[
     ("outlier_detection_stddev", true),
     ("outlier_method", true),
     ("outside_without_approval", false),
+    ("password_sign_in", false),
     ("priority_aging_seconds", true),
     ("record_model_bodies", false),
     ("retention_days_charges", false),
@@ -320,6 +321,7 @@ const SETTINGS: &[(&str, bool)] = &[
     ("sandbox_service", false),
     ("self_approval", false),
     ("session_idle_seconds", false),
+    ("session_max_hours", false),
     ("sign_up_open", false),
 ];
 

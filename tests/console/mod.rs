@@ -38,6 +38,9 @@ macro_rules! files {
 
 files! {
     people_sign_in_and_are_signed_out_when_they_leave: "sign_in.test.mjs"
+    users_sign_in_with_an_identity_provider: "sso.test.mjs"
+    sign_in_rules_hold_for_browsers_and_terminals: "sign_in_rules.test.mjs"
+    a_new_user_gets_from_sign_in_to_the_cost_report_without_an_admin: "rollout.test.mjs"
     the_first_load_is_small: "first_load.test.mjs"
     what_is_empty_says_how_to_fill_it: "empty.test.mjs"
     what_happens_is_seen_at_once: "live.test.mjs"
@@ -79,6 +82,26 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     if file == "base_path.test.mjs" {
         settings.push(("API_PUBLIC_URL", "http://127.0.0.1/tools/devart"));
     }
+    // identity_provider.mjs listens there.
+    let issuer = format!("http://localhost:{}", ports::any_free()?);
+    let oidc = [
+        ("API_OIDC_ISSUER", issuer.as_str()),
+        ("API_OIDC_CLIENT_ID", "devart"),
+        ("API_OIDC_CLIENT_SECRET", "a secret with ~ and +"),
+        ("API_OIDC_SCOPES", "email,profile,groups"),
+        ("API_LOGIN_LIMIT_PER_ADDRESS", "1000"),
+    ];
+    if matches!(
+        file,
+        "sso.test.mjs" | "sign_in_rules.test.mjs" | "rollout.test.mjs"
+    ) {
+        settings.extend(oidc);
+        script.envs(oidc);
+    }
+    if file == "sign_in_rules.test.mjs" {
+        settings.push(("API_OIDC_TRUST_EMAIL", "true"));
+        settings.push(("API_OIDC_GOOGLE_DOMAINS", "example.org"));
+    }
     let runner = match file {
         "sandboxes.test.mjs" => Some(LocalRunner::start(&db).await?),
         _ => None,
@@ -86,7 +109,9 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     settings.extend(runner.iter().flat_map(LocalRunner::settings));
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
-        "calls.test.mjs" | "keys.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
+        "rollout.test.mjs" | "calls.test.mjs" | "keys.test.mjs" => {
+            Some(Gateway::start(&db, &provider.url).await?)
+        }
         "tools.test.mjs" => {
             let folder = browser::folder().display().to_string();
             let servers = format!("{folder}/tool_servers.json");

@@ -89,6 +89,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::me::router())
         .merge(routes::saved_views::router())
         .merge(routes::people::router())
+        .merge(routes::group_roles::router())
         .merge(routes::projects::router())
         .merge(routes::audit::router())
         .merge(routes::short_ids::router())

@@ -231,6 +231,45 @@ pub struct IssuerArgs {
         default_value = "https://api.github.com"
     )]
     pub github_api_url: String,
+
+    /// Issuer URL of an OpenID Connect provider. Register API_PUBLIC_URL plus
+    /// /auth/v1/oidc/callback there as the redirect URI. If empty, single sign-on is disabled.
+    #[arg(long, env = "API_OIDC_ISSUER", default_value = "")]
+    pub oidc_issuer: String,
+
+    /// Client ID at the OpenID Connect provider.
+    #[arg(long, env = "API_OIDC_CLIENT_ID", default_value = "")]
+    pub oidc_client_id: String,
+
+    /// Client secret at the OpenID Connect provider.
+    #[arg(
+        long,
+        env = "API_OIDC_CLIENT_SECRET",
+        default_value = "",
+        hide_env_values = true
+    )]
+    pub oidc_client_secret: SecretString,
+
+    /// The provider's name on the login page.
+    #[arg(long, env = "API_OIDC_NAME", default_value = "SSO")]
+    pub oidc_name: String,
+
+    /// Scopes to request in addition to openid, comma-separated.
+    #[arg(long, env = "API_OIDC_SCOPES", default_value = "email,profile")]
+    pub oidc_scopes: String,
+
+    /// The claim that lists a user's groups.
+    #[arg(long, env = "API_OIDC_GROUPS_CLAIM", default_value = "groups")]
+    pub oidc_groups_claim: String,
+
+    /// Accept email addresses that the provider does not mark as verified. Only safe if users
+    /// cannot choose their address there.
+    #[arg(long, env = "API_OIDC_TRUST_EMAIL")]
+    pub oidc_trust_email: bool,
+
+    /// Accept only accounts of these Google Workspace domains (the claim hd), comma-separated.
+    #[arg(long, env = "API_OIDC_GOOGLE_DOMAINS", default_value = "")]
+    pub oidc_google_domains: String,
 }
 
 /// Rates above which callers are asked to slow down.

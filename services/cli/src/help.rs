@@ -67,6 +67,7 @@ const JOBS: &[(&str, &[&str])] = &[
         &[
             "user invite ada@example.org --role supervisor",
             "project add support --budget 500/month",
+            "group add support-team support --role viewer",
             "service-account add ci --role supervisor --scope tasks",
             "token --role viewer --hours 1",
         ],

@@ -12,9 +12,9 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, key, knowledge, login, marketplace,
-    migrate, model, outbox, project, restore, sandbox, schedule, service, service_account,
-    settings, stop, task, telegram, token, tool, user, whoami, why, workflow,
+    agent, approval, backup, budget, call, costs, github, group, key, knowledge, login,
+    marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
+    service_account, settings, stop, task, telegram, token, tool, user, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -102,6 +102,9 @@ enum Command {
     /// Manage users and invitations
     #[command(subcommand)]
     User(user::User),
+    /// Map the identity provider's groups to roles in projects
+    #[command(subcommand)]
+    Group(group::Group),
     /// List, replay and purge outgoing messages and dead letters
     #[command(subcommand)]
     Outbox(outbox::Outbox),
@@ -227,6 +230,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Budget(command) => budget::run(command).await,
         Command::Tool(command) => tool::run(command).await,
         Command::Key(command) => key::run(command).await,
+        Command::Group(command) => group::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Call(command) => call::run(command).await,
         Command::Model(command) => model::run(command).await,

@@ -95,6 +95,21 @@ begin
 end
 $$;
 
+create or replace function devart_private.is_suspended(p_user_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.suspended_users s where s.user_id = p_user_id)
+$$;
+
+-- Whether users may sign in with passwords and email links.
+create or replace function devart_private.passwords_are_on()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.setting('password_sign_in') is distinct from 'false';
+end
+$$;
+
 -- Makes everything worthless that was asked for in the name of an account, or mailed to its
 -- address, and not used yet.
 create or replace function devart_private.withdraw_links(p_user_id uuid)
@@ -126,7 +141,7 @@ end
 $$;
 
 -- The same by an operator: nothing that opened the account does any more. Whom GitHub knows by its
--- address is linked again.
+-- address is linked again. While passwords are off, this one lets an admin in for an hour.
 create or replace function devart_private.replace_password(
     p_user_id uuid, p_encrypted_password text
 )
@@ -135,6 +150,11 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.set_password(p_user_id, p_encrypted_password, null);
     delete from devart_private.identities i where i.user_id = p_user_id;
+    if not devart_private.passwords_are_on() then
+        insert into devart_private.password_recoveries (user_id, expires_at)
+        values (p_user_id, now() + interval '1 hour')
+        on conflict (user_id) do update set expires_at = excluded.expires_at;
+    end if;
 end
 $$;
 
@@ -160,7 +180,8 @@ begin
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
     insert into devart.user_roles as r (user_id, role) values (v_user_id, put_user.app_role)
-    on conflict (user_id) do update set role = excluded.role where r.role <> excluded.role;
+    on conflict (user_id) do update set role = excluded.role, from_group = false
+        where r.role <> excluded.role or r.from_group;
     return v_user_id;
 end
 $$;
@@ -211,7 +232,8 @@ begin
         delete from devart.user_roles r where r.user_id = p_user_id;
     else
         insert into devart.user_roles as r (user_id, role) values (p_user_id, p_role)
-        on conflict (user_id) do update set role = excluded.role where r.role <> excluded.role;
+        on conflict (user_id) do update set role = excluded.role, from_group = false
+            where r.role <> excluded.role or r.from_group;
     end if;
 end
 $$;
@@ -274,7 +296,11 @@ language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, u.last_sign_in_at, null,
     array(
-        select 'GitHub as ' || coalesce(i.identity_data ->> 'user_name', i.provider_id)
+        select case
+            when i.provider = 'github'
+                then 'GitHub as ' || coalesce(i.identity_data ->> 'user_name', i.provider_id)
+            when i.identity_data -> 'groups_omitted' = 'true' then 'SSO (groups not sent)'
+            else 'SSO' end
         from devart_private.identities i where i.user_id = u.id
         union all
         select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)

@@ -61,6 +61,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_session_id uuid;
 begin
+    perform devart_private.lock_user(p_user_id);
+    if devart_private.is_suspended(p_user_id) then
+        return '{"refused": "user_banned"}';
+    end if;
     update auth.users u set last_sign_in_at = now() where u.id = p_user_id;
     if not found then
         return '{"refused": "user_not_found"}';
@@ -108,7 +112,25 @@ begin
     if not found then
         return '{"refused": "invalid_credentials"}';
     end if;
+    if not devart_private.passwords_are_on() and not exists (
+        select from devart_private.password_recoveries r
+        where r.user_id = sign_in_by_password.user_id and r.expires_at > now()
+          and devart_private.role_in(devart.default_project(), r.user_id) = 'admin'
+    ) then
+        return '{"refused": "email_provider_disabled"}';
+    end if;
     return devart_private.begin_session(user_id, 'password', refresh_sha256, address);
+end
+$$;
+
+-- Sessions that began before this time have reached their maximum age.
+create or replace function devart_private.session_cutoff()
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        now() - nullif(devart_private.setting_number('session_max_hours'), 0) * interval '1 hour',
+        '-infinity');
 end
 $$;
 
@@ -135,7 +157,8 @@ begin
         refused := 'refresh_token_not_found';
     elsif v_session.ended_at is not null then
         refused := 'session_not_found';
-    elsif v_session.refreshed_at < now() - v_idle then
+    elsif v_session.refreshed_at < now() - v_idle
+          or v_session.created_at < devart_private.session_cutoff() then
         perform devart_private.end_sessions(user_id, session_id, 'local');
         refused := 'session_expired';
     end if;
@@ -246,6 +269,7 @@ set search_path = pg_catalog, pg_temp as $$
             select from devart_private.sessions s
             where s.id = p_session_id and s.ended_at is not null) then 'session_not_found'
         when not exists (select from auth.users u where u.id = p_user_id) then 'user_not_found'
+        when devart_private.is_suspended(p_user_id) then 'user_banned'
     end
 $$;
 

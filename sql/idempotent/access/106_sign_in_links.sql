@@ -175,7 +175,8 @@ begin
     when v_letter = 'recovery' then
         v_user_id := devart_private.user_of(v_email);
         -- Who still wants to get in after a day has asked again.
-        v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day';
+        v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
+            and not devart_private.is_suspended(v_user_id);
         if v_is_wanted then
             perform devart_private.ask_for_recovery(
                 v_user_id, write_letter.token_sha256, v_row.payload ->> 'code_challenge');
@@ -207,6 +208,9 @@ begin
     for key share;
     if not found then
         return '{"refused": "otp_expired"}';
+    end if;
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
     end if;
     if v_link.code_challenge is not null then
         insert into devart_private.sign_in_codes
@@ -283,7 +287,9 @@ declare
     v_user_id uuid := p_link.user_id;
     v_email text;
 begin
-    if p_link.purpose = 'signup' and not devart_private.sign_up_is_open() then
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
+    elsif p_link.purpose = 'signup' and not devart_private.sign_up_is_open() then
         return '{"refused": "signup_disabled"}';
     elsif p_link.purpose in ('invite', 'signup') then
         v_user_id := devart_private.make_user(
@@ -385,6 +391,10 @@ declare
 begin
     perform devart_private.lock_user(change_account.user_id);
     v_problem := devart_private.session_problem(user_id, session_id);
+    if v_problem is null and coalesce(encrypted_password, new_email) is not null
+       and not devart_private.passwords_are_on() then
+        v_problem := 'email_provider_disabled';
+    end if;
     if v_problem is null and encrypted_password is not null and not is_proved and not exists (
         select from devart_private.sessions s
         where s.id = session_id and s.created_at > now() - interval '15 minutes'

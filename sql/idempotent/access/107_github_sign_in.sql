@@ -1,4 +1,5 @@
--- Signing in with GitHub: the way there and back, and whose account it is.
+-- Signing in with GitHub: the way there and back, and whose account it is. OpenID Connect uses the
+-- same trips.
 
 -- Notes that a browser leaves for GitHub. It has ten minutes.
 create or replace function devart_private.leave_for_github(
@@ -50,6 +51,9 @@ begin
         if v_user_id is null and not devart_private.sign_up_is_open() and not exists (
             select from devart_private.invitations i
             where i.email = lower(sign_in_by_github.email) and i.expires_at > now()
+            union all
+            select from devart_private.pending_members m
+            where m.email = lower(sign_in_by_github.email)
         ) then
             return 'signup_disabled';
         end if;
@@ -59,6 +63,9 @@ begin
         insert into devart_private.identities (provider, provider_id, user_id, identity_data)
         values ('github', github_id, v_user_id, profile)
         on conflict on constraint identities_pkey do nothing;
+    end if;
+    if devart_private.is_suspended(v_user_id) then
+        return 'user_banned';
     end if;
     insert into devart_private.sign_in_codes (code_sha256, user_id, code_challenge, expires_at)
     values (sign_in_by_github.code_sha256, v_user_id, sign_in_by_github.code_challenge,

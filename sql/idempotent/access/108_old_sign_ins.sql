@@ -1,6 +1,7 @@
 -- Forgets what stood for people and does so no more.
 
--- Deletes up to p_limit rows of each kind; returns how many in all.
+-- Ends sessions that have reached their maximum age, and deletes up to p_limit rows of each kind;
+-- returns how many in all.
 create or replace function devart_private.forget_old_sign_ins(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -8,11 +9,20 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_idle constant interval := make_interval(
         secs => devart_private.setting_number('session_idle_seconds')::float8);
+    v_cutoff constant timestamptz := devart_private.session_cutoff();
     v_table text;
     v_rows tid[];
     v_count int;
     v_all int := 0;
 begin
+    if isfinite(v_cutoff) then
+        update devart_private.sessions s set ended_at = clock_timestamp()
+        where s.id = any (array(
+            select o.id from devart_private.sessions o
+            where o.ended_at is null and o.created_at < v_cutoff
+            limit p_limit for no key update skip locked));
+        get diagnostics v_all = row_count;
+    end if;
     for v_table, v_rows in
         select f.* from (values
             ('invitations', array(
@@ -30,6 +40,10 @@ begin
                 limit p_limit for update skip locked)),
             ('github_trips', array(
                 select o.ctid from devart_private.github_trips o
+                where o.expires_at < now()
+                limit p_limit for update skip locked)),
+            ('device_logins', array(
+                select o.ctid from devart_private.device_logins o
                 where o.expires_at < now()
                 limit p_limit for update skip locked)),
             -- With their refresh tokens. A day is longer than any access token lasts.

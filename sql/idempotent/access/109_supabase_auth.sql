@@ -16,7 +16,7 @@ begin
         return event;
     end if;
     if v_user_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
-        select r.role into v_role from devart.user_roles r where r.user_id = v_user_id::uuid;
+        v_role := devart_private.role_in(devart.default_project(), v_user_id::uuid);
     end if;
     return jsonb_set(event, '{claims,app_role}', coalesce(to_jsonb(v_role), 'null'));
 end

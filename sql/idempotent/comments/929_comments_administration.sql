@@ -4,6 +4,16 @@ comment on function devart.users is
     'Lists users with their roles. Admins also see viewers and invitations.';
 comment on function devart.invite_user is
     'Invites an email address with a role, for seven days. For admins.';
+comment on function devart.set_user_suspended is
+    'Suspends a user, which ends their sessions and blocks their personal keys, or ends the '
+    'suspension. For admins of the installation. Returns the keys that the user issued.';
+comment on function devart.suspended_users is
+    'Lists suspended users. Empty except for admins of the installation.';
+comment on function devart.set_group_role is
+    'Maps a group of the identity provider to a role in a project, from each user''s next '
+    'sign-in. A null role removes the mapping. For admins of the installation.';
+comment on function devart.group_roles is
+    'Lists the group mappings. For admins of the installation.';
 comment on function devart.set_user_role is
     'Sets or, with null, removes another user''s role. Returns the API keys that the user has '
     'issued. For admins.';

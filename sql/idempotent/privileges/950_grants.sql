@@ -176,6 +176,8 @@ grant execute on function
     devart.purge_outbox(text, bigint[]), devart.users(),
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
     devart.remove_user(uuid),
+    devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
+    devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
     devart.set_github_rule(
         text, text, text, text[], devart.task_priority, devart.task_trust),
     devart.delete_github_rule(uuid), devart.redeliver_github(text)
@@ -231,6 +233,9 @@ grant execute on function
     devart_private.sign_in_by_code, devart_private.change_account,
     devart_private.leave_for_github, devart_private.return_from_github,
     devart_private.sign_in_by_github,
+    devart_private.sign_in_by_oidc, devart_private.passwords_are_on(),
+    devart_private.begin_device_login, devart_private.confirm_device_login,
+    devart_private.sign_in_by_device,
     devart_private.agent_may_listen(uuid), devart_private.agent_may_take_from(uuid, text),
     devart_private.exchange_sandbox_token(text, text),
     devart_private.receive_github_delivery(text, text, jsonb, text),

@@ -119,6 +119,13 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('session_idle_seconds', '2592000',
      'A session ends after this long without use.',
      '{"type": "number", "unit": "seconds", "minimum": 3600, "maximum": 31536000}'),
+    ('session_max_hours', '0',
+     'A session ends this long after its sign-in, even if it is in use. 0 means no limit.',
+     '{"type": "integer", "unit": "hours", "minimum": 0, "maximum": 8760}'),
+    ('password_sign_in', 'true',
+     'Whether users may sign in with passwords and email links. Test single sign-on before you '
+     'turn this off.',
+     '{"type": "boolean"}'),
     ('marketplace_approval', 'false',
      'Whether a new marketplace version needs approval before it can be installed.',
      '{"type": "boolean"}'),

@@ -67,6 +67,12 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.leave_for_github('\\x0d', '\\x0e', 'u', 'c')"),
     ("authenticator", "select devart_private.return_from_github('\\x0d', '\\x0e')"),
     ("authenticator", "select devart_private.sign_in_by_github('1', 'new@example.org', '{}', '\\x0f', 'c')"),
+    ("authenticated", "select devart.set_group_role('staff', 'default', 'viewer'), devart.group_roles()"),
+    ("authenticator", "select devart_private.sign_in_by_oidc('i', 's', 'new@example.org', '{staff}', '\\x20', 'c')"),
+    ("authenticator", "select devart_private.confirm_device_login(null, devart_private.begin_device_login('\\x21', 'a'), null)"),
+    ("authenticator", "select devart_private.sign_in_by_device('\\x21', '\\x22')"),
+    ("authenticated", "select devart.set_user_suspended(u.id, true) from devart.users() u where u.email = 'new@example.org'"),
+    ("authenticated", "select devart.suspended_users()"),
     ("service_role", "select devart_private.remove_user('new@example.org')"),
     ("authenticated", "select devart.create_service_account('script', 'supervisor', '{tasks}')"),
     ("authenticated", "select devart.revoke_service_key(a.id, k ->> 'key_id')

@@ -295,6 +295,21 @@ pub const MAY: &[(&str, &str)] = &[
         "---+-------",
     ),
     (
+        "select devart.set_user_suspended(u.id, true)
+        from (select min(u.id::text)::uuid as id from devart.users() u
+              where u.id <> devart.my_user_id() and u.invited_until is null) u",
+        "---+-------",
+    ),
+    (
+        "select count(*) from devart.suspended_users()",
+        "-+++----++-",
+    ),
+    (
+        "select devart.set_group_role('staff', 'default', 'viewer')",
+        "---+-------",
+    ),
+    ("select count(*) from devart.group_roles()", "---+-------"),
+    (
         "select devart.remove_user(u.id)
         from (select min(u.id::text)::uuid as id from devart.users() u
               where u.id <> devart.my_user_id()) u",

@@ -146,7 +146,7 @@ async fn each_caller_of_the_api_may_what_the_table_says_and_is_told_no_secret() 
 #[tokio::test]
 async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_own() -> Result<()> {
     // tests/access/auth and tests/supabase/js: each speaks for the one who has the token, link or password.
-    const SIGNING_IN: [&str; 10] = [
+    const SIGNING_IN: [&str; 13] = [
         "post /auth/v1/token",
         "get /auth/v1/user",
         "put /auth/v1/user",
@@ -157,6 +157,10 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
         "post /auth/v1/signup",
         "get /auth/v1/authorize",
         "get /auth/v1/callback",
+        // tests/console/sso.test.mjs and sign_in_rules.test.mjs
+        "get /auth/v1/oidc/callback",
+        "post /auth/v1/device",
+        "post /auth/v1/device/confirm",
     ];
     // Not who calls counts there, but what they sign or show: tests/github/webhooks.rs, sandbox_door.rs.
     const BY_SECRET: [&str; 2] = ["post /api/webhooks/github", "post /api/sandboxes/token"];

@@ -70,6 +70,12 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
     if names(&["{member}"]) {
         things.push(("{member}", email_of(db, db.person("viewer").await?).await?));
     }
+    if names(&["{colleague}"]) {
+        let add =
+            "select devart_private.put_user(gen_random_uuid() || '@example.org', null, 'viewer')";
+        let id: Uuid = sqlx::query_scalar(add).fetch_one(&db.owner).await?;
+        things.push(("{colleague}", id.to_string()));
+    }
     if names(&["{guest}"]) {
         things.push(("{guest}", guest(db, own).await?.to_string()));
     }

@@ -327,6 +327,8 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "set_tool_rule",
             "test_model",
             "set_user_role",
+            "set_user_suspended",
+            "set_group_role",
             "snooze",
             "terminate_sandbox",
             "unflag_task",

@@ -63,6 +63,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("project", "'default'"),
     // people and pages
     ("invite_user.email", "'guest@example.org'"),
+    ("set_user_suspended.suspended", "false"),
+    ("set_group_role.group_name", "'staff'"),
     ("remove_user.user_id", "<guest.id>"),
     ("agent_ids", "array[<agent.id>]"),
     ("change_tasks.action", "'cancel'"),

@@ -16,6 +16,7 @@ mod error;
 pub mod gateway;
 pub mod gateway_keys;
 pub mod github;
+pub mod group_roles;
 pub mod holds;
 pub mod idempotency;
 pub mod knowledge;

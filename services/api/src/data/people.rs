@@ -13,8 +13,8 @@ use crate::model::service_account::AppRole;
 const LIST: &str = "
     select * from (
         select lower(u.email) || ' ' || u.id as place, u.id, u.email, u.role::text as role,
-               u.last_sign_in_at, u.invited_until, u.known_at
-        from devart.users() u
+               u.last_sign_in_at, u.invited_until, u.known_at, s.suspended_at
+        from devart.users() u left join devart.suspended_users() s on s.user_id = u.id
     ) listed where true";
 
 impl Listed for Person {
@@ -46,13 +46,13 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Person> {
 pub async fn invite(
     db: &mut PgConnection,
     email: &str,
-    role: AppRole,
+    role: Option<AppRole>,
 ) -> sqlx::Result<(Uuid, Timestamp)> {
     let invite = "
         select id, invited_until from devart.invite_user($1, $2::text::devart.app_role)";
     sqlx::query_as(invite)
         .bind(email)
-        .bind(role.as_str())
+        .bind(role.map(AppRole::as_str))
         .fetch_one(db)
         .await
 }
@@ -67,6 +67,20 @@ pub async fn set_role(
     let Json(keys) = sqlx::query_scalar(set_role)
         .bind(id)
         .bind(role.map(AppRole::as_str))
+        .fetch_one(db)
+        .await?;
+    Ok(keys)
+}
+
+/// Suspends a user or ends the suspension. Returns the keys that they issued.
+pub async fn set_suspended(
+    db: &mut PgConnection,
+    id: Uuid,
+    is_suspended: bool,
+) -> sqlx::Result<Vec<GivenKey>> {
+    let Json(keys) = sqlx::query_scalar("select devart.set_user_suspended($1, $2)")
+        .bind(id)
+        .bind(is_suspended)
         .fetch_one(db)
         .await?;
     Ok(keys)

@@ -21,7 +21,7 @@ const REFUSALS: &[(&str, u16, &str)] = &[
     (
         "session_expired",
         400,
-        "The session has expired due to inactivity",
+        "The session has expired: sign in again",
     ),
     (
         "session_not_found",
@@ -100,6 +100,56 @@ const REFUSALS: &[(&str, u16, &str)] = &[
         "provider_email_needs_verification",
         422,
         "GitHub has no verified address for this account",
+    ),
+    (
+        "user_banned",
+        403,
+        "This account is suspended. Ask an admin.",
+    ),
+    (
+        "email_provider_disabled",
+        422,
+        "Passwords and email links are turned off. Use single sign-on.",
+    ),
+    (
+        "oidc_unavailable",
+        503,
+        "The identity provider is not responding. Try again later.",
+    ),
+    (
+        "oidc_no_id_token",
+        502,
+        "The identity provider sent no ID token. Ask an admin to allow the scope openid.",
+    ),
+    (
+        "oidc_wrong_domain",
+        403,
+        "This account belongs to another organization. Use your work account.",
+    ),
+    (
+        "oidc_email_not_verified",
+        422,
+        "The identity provider sent no verified email address. Verify yours there, or ask an admin.",
+    ),
+    (
+        "identity_already_exists",
+        422,
+        "Your email address is linked to another user of the identity provider. Ask an admin.",
+    ),
+    (
+        "authorization_pending",
+        400,
+        "The code has not been confirmed yet",
+    ),
+    (
+        "device_code_not_found",
+        404,
+        "The code is incorrect, has expired or was already used.",
+    ),
+    (
+        "device_elsewhere",
+        409,
+        "This login was started from another network. If it is yours, type the code from your terminal.",
     ),
     (
         "over_request_rate_limit",

@@ -82,11 +82,6 @@ impl Github {
         }))
     }
 
-    /// Whether what browsers keep for the way back must not travel in the clear.
-    pub fn is_secure(&self) -> bool {
-        self.callback.scheme() == "https"
-    }
-
     /// Where the browser that keeps `browser` goes.
     pub fn page(&self, state: &Secret, browser: &Secret) -> Url {
         let mut page = self.authorize.clone();

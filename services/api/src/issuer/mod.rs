@@ -3,6 +3,7 @@
 //! `routes/auth/`.
 
 mod github;
+mod oidc;
 mod redirects;
 
 use anyhow::Context;
@@ -14,16 +15,19 @@ use url::Url;
 use crate::config::Config;
 use crate::console;
 pub use github::Github;
+pub use oidc::Oidc;
 use redirects::Redirects;
 
 /// What the endpoints share.
 pub struct Issuer {
     /// Where browsers reach this API.
-    public_url: Url,
+    pub public_url: Url,
     /// Where they may be sent.
     pub redirects: Redirects,
     /// None: nobody signs in with GitHub.
     pub github: Option<Github>,
+    /// None: single sign-on is disabled.
+    pub oidc: Option<Oidc>,
     /// None: nobody gets a mail.
     pub mailer: Option<Mailer>,
 }
@@ -52,6 +56,7 @@ impl Issuer {
         Ok(Self {
             redirects: Redirects::new(site, &allowed)?,
             github: Github::new(args, &public_url)?,
+            oidc: Oidc::new(args, &public_url)?,
             mailer: Mailer::new(&config.mail)?,
             public_url,
         })

@@ -47,3 +47,13 @@ pub struct Visitor {
     pub email: Option<String>,
     pub profile: serde_json::Value,
 }
+
+/// A user as the identity provider describes them.
+pub struct OidcUser {
+    pub issuer: String,
+    pub subject: String,
+    /// Only a verified or trusted address.
+    pub email: Option<String>,
+    /// None if the provider left them out.
+    pub groups: Option<Vec<String>>,
+}

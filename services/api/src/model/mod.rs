@@ -17,6 +17,7 @@ pub mod delivery;
 pub mod gateway;
 pub mod gateway_key;
 pub mod github;
+pub mod group_role;
 pub mod history;
 pub mod hold;
 pub mod json;

@@ -20,14 +20,16 @@ pub struct Person {
     pub id: Uuid,
     #[schema(example = "ada@example.org")]
     pub email: String,
-    /// Null: they see nothing.
+    /// For admins of the installation, the role in `default`; otherwise in the current project.
     pub role: Option<AppRole>,
     /// Only for admins.
     pub last_sign_in_at: Option<Timestamp>,
     /// Null: they have an account.
     pub invited_until: Option<Timestamp>,
-    /// Linked GitHub and Telegram identities that can act for the account. Only for admins.
+    /// Linked identities that can act for the account. Only for admins.
     pub known_at: Vec<String>,
+    /// Null unless the user is suspended. Only for admins.
+    pub suspended_at: Option<Timestamp>,
 }
 
 /// Which people to list, by address.
@@ -47,7 +49,10 @@ pub struct PersonFilter {
 pub struct Invitation {
     #[schema(example = "ada@example.org")]
     pub email: String,
-    pub role: AppRole,
+    /// The role in `default`. It can be null if the address was added to another project.
+    #[serde(deserialize_with = "Option::deserialize")]
+    #[schema(required = true)]
+    pub role: Option<AppRole>,
 }
 
 /// An invited user.
@@ -55,7 +60,7 @@ pub struct Invitation {
 pub struct InvitedPerson {
     pub id: Uuid,
     pub email: String,
-    pub role: AppRole,
+    pub role: Option<AppRole>,
     pub invited_until: Timestamp,
     /// False: there is no mail server, or Supabase Auth sends invitations. `devart user invite`
     /// prints a link.

@@ -20,6 +20,7 @@ pub enum GrantType {
     Password,
     RefreshToken,
     Pkce,
+    DeviceCode,
 }
 
 /// Which grant is presented.
@@ -30,7 +31,8 @@ pub struct TokenQuery {
     pub grant_type: GrantType,
 }
 
-/// What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`.
+/// What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
+/// or `device_code`.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct SignIn {
     pub email: Option<String>,
@@ -42,6 +44,27 @@ pub struct SignIn {
     pub auth_code: Option<SecretString>,
     #[schema(value_type = Option<String>)]
     pub code_verifier: Option<SecretString>,
+    #[schema(value_type = Option<String>)]
+    pub device_code: Option<SecretString>,
+}
+
+/// A login from a terminal that waits for confirmation.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DeviceLogin {
+    /// The secret for the grant `device_code`.
+    pub device_code: String,
+    /// The code to show to the user.
+    #[schema(example = "WDJB-MJHT")]
+    pub user_code: String,
+}
+
+/// Confirms a login from a terminal.
+#[derive(Debug, Deserialize, ToSchema)]
+pub struct DeviceConfirmation {
+    pub user_code: String,
+    /// The user did not type the code. The login must then come from the caller's IP address.
+    #[serde(default)]
+    pub is_from_link: bool,
 }
 
 /// A session.
@@ -156,6 +179,8 @@ pub struct SignOutQuery {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SignInSettings {
     pub external: Providers,
+    /// The name of the OpenID Connect provider, if there is one.
+    pub oidc_name: Option<String>,
     /// Whether accounts are made by invitation only.
     pub disable_signup: bool,
     /// Always false: an address is confirmed by an email link.
@@ -167,6 +192,7 @@ pub struct SignInSettings {
 pub struct Providers {
     pub email: bool,
     pub github: bool,
+    pub oidc: bool,
 }
 
 /// The caller.
@@ -214,6 +240,7 @@ impl LinkType {
 }
 
 impl Validate for SignIn {}
+impl Validate for DeviceConfirmation {}
 impl Validate for SignUpRequest {}
 impl Validate for RecoveryRequest {}
 impl Validate for UserChanges {}

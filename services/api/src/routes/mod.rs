@@ -14,6 +14,7 @@ pub mod cost_report;
 pub mod gateway;
 pub mod gateway_keys;
 pub mod github;
+pub mod group_roles;
 pub mod health;
 pub mod holds;
 pub mod knowledge;

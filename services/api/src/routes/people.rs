@@ -27,6 +27,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(list, invite))
         .routes(routes!(role, set_role))
         .routes(routes!(get, remove))
+        .routes(routes!(suspend_user, unsuspend_user))
 }
 
 /// List users
@@ -116,6 +117,39 @@ async fn set_role(Id(id): Id, change: Change<PersonRole>) -> ApiResult<Response>
         .run(async |db, body| {
             let keys = data::people::set_role(db, id, body.role).await?;
             Reply::ok(&GivenKeys { keys })
+        })
+        .await
+}
+
+/// Suspend a user
+///
+/// Admins of the installation only, and not for themselves. Ends the user's sessions, and blocks
+/// their sign-ins and personal keys. Returns the other keys that the user issued.
+#[utoipa::path(
+    put, path = "/api/users/{id}/suspension", tag = "people", params(("id" = Uuid, Path)),
+    responses((status = 200, body = GivenKeys), Problems),
+)]
+async fn suspend_user(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| {
+            let keys = data::people::set_suspended(db, id, true).await?;
+            Reply::ok(&GivenKeys { keys })
+        })
+        .await
+}
+
+/// End a user's suspension
+///
+/// Admins of the installation only. The user's roles and personal keys work again.
+#[utoipa::path(
+    delete, path = "/api/users/{id}/suspension", tag = "people", params(("id" = Uuid, Path)),
+    responses((status = 204, description = "Not suspended"), Problems),
+)]
+async fn unsuspend_user(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| {
+            data::people::set_suspended(db, id, false).await?;
+            Ok(Reply::no_content())
         })
         .await
 }

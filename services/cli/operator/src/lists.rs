@@ -110,10 +110,12 @@ pub const USERS: List = List {
         ("EMAIL", "email"),
         ("ROLE", "role"),
         ("LAST LOGIN", "last_sign_in_at"),
+        ("SUSPENDED", "suspended_at"),
     ],
     sql: as_json!(
-        "select id, email, role, last_sign_in_at, invited_until, known_at
-         from devart_private.list_users()"
+        "select id, email, role, last_sign_in_at, invited_until, known_at, suspended_at
+         from devart_private.list_users() left join devart.suspended_users() on user_id = id
+         order by email"
     ),
 };
 

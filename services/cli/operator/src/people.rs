@@ -102,6 +102,7 @@ pub async fn first_admin(connection: &mut PgConnection) -> Result<(Uuid, String)
     sqlx::query_as(
         "select u.id, u.email::text from auth.users u join devart.user_roles r on r.user_id = u.id
          where r.role = 'admin' and u.email <> ''
+           and u.id not in (select user_id from devart.suspended_users())
          order by u.email = any ($1), u.created_at, u.id limit 1",
     )
     .bind(placeholders)

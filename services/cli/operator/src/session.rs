@@ -34,6 +34,16 @@ impl Session {
         Self::request(url, "password", &body).await
     }
 
+    /// Logs in with a device code. None until the user has confirmed it.
+    pub async fn of_device(url: &str, device_code: &str) -> Result<Option<Self>> {
+        let is_pending = |it: &Refusal| it.problem["code"] == "authorization_pending";
+        let body = json!({"device_code": device_code});
+        match Self::request(url, "device_code", &body).await {
+            Err(error) if error.downcast_ref::<Refusal>().is_some_and(is_pending) => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
     async fn request(url: &str, grant: &str, body: &Value) -> Result<Self> {
         let path = format!("/auth/v1/token?grant_type={grant}");
         let granted = Refusal::check(Api::new(url, "")?.ask(&path, body).await?)?;

@@ -99,3 +99,10 @@ pub async fn change(
         .await?;
     granted(answer).map(|changed: Changed| changed.user)
 }
+
+/// Whether users may sign in with passwords and email links.
+pub async fn passwords_are_on(pool: &PgPool) -> sqlx::Result<bool> {
+    sqlx::query_scalar("select devart_private.passwords_are_on()")
+        .fetch_one(OneTrip::Alone(pool))
+        .await
+}

@@ -2,8 +2,10 @@
 //! a link or a code is nobody yet.
 
 pub mod accounts;
+pub mod devices;
 pub mod github;
 pub mod links;
+pub mod oidc;
 pub mod sessions;
 
 use serde::de::DeserializeOwned;

@@ -1,4 +1,6 @@
-//! Coming back from GitHub.
+//! Coming back from GitHub or the identity provider.
+
+use std::net::IpAddr;
 
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -10,25 +12,30 @@ use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::github::{browser_of, forget};
+use super::authorize::{GITHUB, OIDC, browser_of, forget};
 use super::{refused, with_query};
 use crate::data::auth::github::{self, Trip};
+use crate::data::auth::oidc;
 use crate::error::{ApiError, ApiResult};
 use crate::http::url::UrlQuery;
 use crate::intake::client_address::ClientAddress;
 use crate::openapi::Problems;
 use crate::state::AppState;
 
-/// What GitHub says; without a code the person did not want to.
+/// What the provider says; without a code the person did not want to.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct CallbackQuery {
     code: Option<String>,
     state: Option<String>,
+    error: Option<String>,
+    error_description: Option<String>,
 }
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(callback))
+    OpenApiRouter::new()
+        .routes(routes!(callback))
+        .routes(routes!(oidc_callback))
 }
 
 /// GitHub OAuth callback
@@ -44,10 +51,38 @@ async fn callback(
     UrlQuery(query): UrlQuery<CallbackQuery>,
     headers: HeaderMap,
 ) -> ApiResult<Response> {
+    come_back(&state, GITHUB, from, query, &headers).await
+}
+
+/// OpenID Connect callback
+///
+/// Redirects the browser to the page that started the sign-in, with `code` or `error`.
+#[utoipa::path(
+    get, path = "/auth/v1/oidc/callback", tag = "sessions", params(CallbackQuery), security(()),
+    responses((status = 302, description = "To the page"), Problems),
+)]
+async fn oidc_callback(
+    State(state): State<AppState>,
+    Extension(ClientAddress(from)): Extension<ClientAddress>,
+    UrlQuery(query): UrlQuery<CallbackQuery>,
+    headers: HeaderMap,
+) -> ApiResult<Response> {
+    come_back(&state, OIDC, from, query, &headers).await
+}
+
+async fn come_back(
+    state: &AppState,
+    provider: &str,
+    from: IpAddr,
+    query: CallbackQuery,
+    headers: &HeaderMap,
+) -> ApiResult<Response> {
     let issuer = state.issuer()?;
     state.limits.count_login(from)?;
     let trip_state = query.state.as_deref().and_then(Secret::parse);
-    let browser = trip_state.as_ref().and_then(|it| browser_of(&headers, it));
+    let browser = trip_state
+        .as_ref()
+        .and_then(|it| browser_of(headers, provider, it));
     let trip = match (&trip_state, &browser) {
         (Some(state_of_trip), Some(browser)) => {
             github::come_back(&state.pools.people, state_of_trip, browser).await?
@@ -57,7 +92,11 @@ async fn callback(
     let (place, outcome) = match (trip, browser) {
         (Some(trip), Some(browser)) => {
             let place = issuer.redirects.choose(Some(&trip.redirect_to));
-            (place, sign_in(&state, &trip, query.code, &browser).await)
+            let outcome = match provider {
+                OIDC => sign_in_by_oidc(state, &trip, query, &browser).await,
+                _ => sign_in_by_github(state, &trip, query.code, &browser).await,
+            };
+            (place, outcome)
         }
         _ => {
             let error = ApiError::sign_in("bad_oauth_state");
@@ -68,11 +107,11 @@ async fn callback(
         Ok(code) => with_query(place, &[("code", &code.text())]),
         Err(error) => refused(place, &error),
     };
-    Ok(redirect(&place, trip_state.as_ref()))
+    Ok(redirect(&place, provider, trip_state.as_ref()))
 }
 
 /// The code for the page of whoever came back.
-async fn sign_in(
+async fn sign_in_by_github(
     state: &AppState,
     trip: &Trip,
     code: Option<String>,
@@ -90,10 +129,38 @@ async fn sign_in(
     Ok(code)
 }
 
-fn redirect(place: &Url, trip_state: Option<&Secret>) -> Response {
+async fn sign_in_by_oidc(
+    state: &AppState,
+    trip: &Trip,
+    query: CallbackQuery,
+    browser: &Secret,
+) -> ApiResult<Secret> {
+    let provider = state.issuer()?.oidc.as_ref();
+    let provider = provider.ok_or_else(|| ApiError::sign_in("provider_disabled"))?;
+    let Some(code) = query.code else {
+        let reason = query.error_description.or(query.error);
+        let reason = reason.as_deref().unwrap_or("no reason given");
+        let text = format!("The identity provider refused the sign-in: {reason:.200}");
+        return Err(ApiError::new(
+            StatusCode::FORBIDDEN,
+            "bad_oauth_callback",
+            text,
+        ));
+    };
+    let user = provider.user(code, browser).await?;
+    if user.groups.is_none() {
+        tracing::warn!(
+            subject = user.subject.as_str(),
+            "the identity provider did not list a user's groups, so their roles are unchanged"
+        );
+    }
+    oidc::sign_in(&state.pools.people, &user, &trip.code_challenge).await
+}
+
+fn redirect(place: &Url, provider: &str, trip_state: Option<&Secret>) -> Response {
     let location = [(header::LOCATION, place.as_str())];
     let mut response = (StatusCode::FOUND, location).into_response();
-    if let Some(cookie) = trip_state.and_then(forget) {
+    if let Some(cookie) = trip_state.and_then(|it| forget(provider, it)) {
         response.headers_mut().insert(header::SET_COOKIE, cookie);
     }
     response

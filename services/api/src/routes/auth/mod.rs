@@ -2,8 +2,9 @@
 //! work. With SUPABASE_URL all of it is 404, and says where to go.
 
 mod account_page;
+mod authorize;
 mod callback;
-mod github;
+mod device;
 mod logout;
 mod recover;
 mod settings;
@@ -22,6 +23,7 @@ use serde_json::{Map, json};
 use url::Url;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::data::auth::accounts;
 use crate::data::auth::sessions::Session;
 use crate::error::{ApiError, ApiResult};
 use crate::model::session::SessionAnswer;
@@ -35,7 +37,8 @@ pub fn router() -> OpenApiRouter<AppState> {
         .merge(recover::router())
         .merge(verify::router())
         .merge(signup::router())
-        .merge(github::router())
+        .merge(authorize::router())
+        .merge(device::router())
         .merge(callback::router())
         .merge(settings::router())
         .merge(account_page::router())
@@ -77,6 +80,14 @@ fn answer(state: &AppState, session: Session, refresh: &Secret) -> ApiResult<Ses
         refresh_token: refresh.text(),
         user: session.user,
     })
+}
+
+/// Refuses a request for an email whose link the database would not accept.
+async fn require_passwords(state: &AppState) -> ApiResult<()> {
+    match accounts::passwords_are_on(&state.pools.people).await? {
+        true => Ok(()),
+        false => Err(ApiError::sign_in("email_provider_disabled")),
+    }
 }
 
 /// A member that this request cannot do without.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::checked_challenge;
+use super::{checked_challenge, require_passwords};
 use crate::data::auth::{accounts, links};
 use crate::error::{ApiError, ApiResult};
 use crate::http::sign_in_body::SignInBody;
@@ -38,6 +38,7 @@ async fn recover(
 ) -> ApiResult<Json<Value>> {
     let issuer = state.issuer()?;
     state.limits.count_login(from)?;
+    require_passwords(&state).await?;
     let email = mail::address(&request.email);
     let email = email.ok_or_else(|| ApiError::sign_in("email_address_invalid"))?;
     let code_challenge = checked_challenge(request.code_challenge)?;

@@ -21,12 +21,14 @@ pub fn router() -> OpenApiRouter<AppState> {
     responses((status = 200, body = SignInSettings), Problems),
 )]
 async fn settings(State(state): State<AppState>) -> ApiResult<Json<SignInSettings>> {
-    let github = state.issuer()?.github.is_some();
+    let issuer = state.issuer()?;
     Ok(Json(SignInSettings {
         external: Providers {
-            email: true,
-            github,
+            email: accounts::passwords_are_on(&state.pools.people).await?,
+            github: issuer.github.is_some(),
+            oidc: issuer.oidc.is_some(),
         },
+        oidc_name: issuer.oidc.as_ref().map(|it| it.name.clone()),
         disable_signup: !accounts::sign_up_is_open(&state.pools.people).await?,
         mailer_autoconfirm: false,
     }))

@@ -10,7 +10,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
-use super::checked_challenge;
+use super::{checked_challenge, require_passwords};
 use crate::data::auth::accounts;
 use crate::data::auth::links::{self, NewUser};
 use crate::error::{ApiError, ApiResult};
@@ -43,6 +43,7 @@ async fn signup(
 ) -> ApiResult<Json<User>> {
     let issuer = state.issuer()?;
     state.limits.count_login(from)?;
+    require_passwords(&state).await?;
     if !accounts::sign_up_is_open(&state.pools.people).await? {
         return Err(ApiError::sign_in("signup_disabled"));
     }

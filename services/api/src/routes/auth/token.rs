@@ -11,6 +11,7 @@ use utoipa_axum::routes;
 
 use super::{answer, presented, required};
 use crate::data::auth::accounts;
+use crate::data::auth::devices;
 use crate::data::auth::links;
 use crate::data::auth::sessions::{self, Session};
 use crate::error::{ApiError, ApiResult};
@@ -29,8 +30,8 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// Log in or refresh a session
 ///
 /// Returns a one-hour session. The grant `password` takes an email address and password,
-/// `refresh_token` a single-use refresh token, and `pkce` a code and its verifier. The body is
-/// limited to 16 KiB.
+/// `refresh_token` a single-use refresh token, `pkce` a code and its verifier, and `device_code`
+/// a confirmed login from a terminal. The body is limited to 16 KiB.
 #[utoipa::path(
     post, path = "/auth/v1/token", tag = "sessions", params(TokenQuery),
     request_body = SignIn, security(()),
@@ -50,6 +51,11 @@ async fn token(
             sessions::refresh(&state.pools.people, &token).await?
         }
         GrantType::Pkce => by_code(&state, from, request).await?,
+        GrantType::DeviceCode => {
+            let device = required(request.device_code, "device_code")?;
+            let device = presented(&device, "device_code_not_found")?;
+            devices::sign_in(&state.pools.people, &device).await?
+        }
     };
     answer(&state, session, &refresh).map(Json)
 }

@@ -1,5 +1,7 @@
 //! `devart login` and `devart logout`.
 
+mod browser;
+
 use std::io::{BufRead, IsTerminal, Write, stderr, stdin};
 
 use anyhow::{Context, Result, ensure};
@@ -18,7 +20,13 @@ use crate::target::Target;
 pub struct Login {
     /// The API's address, such as https://devart.example.org
     url: String,
-    /// Your email address; prompted for if omitted
+    /// Print the code and the page to confirm it on, without opening a browser
+    #[arg(long, conflicts_with_all = ["email", "with_password"])]
+    no_browser: bool,
+    /// Prompt for an email address and password instead of using a browser
+    #[arg(long)]
+    with_password: bool,
+    /// Your email address; implies --with-password
     #[arg(long, value_parser = names::email)]
     email: Option<String>,
     /// Read the password from standard input instead of prompting for it
@@ -29,15 +37,30 @@ pub struct Login {
 /// Starts a session and stores it.
 pub async fn login(it: &Login) -> Result<()> {
     let url = remote::address(&it.url)?;
+    let settings = Api::new(&url, "")?.get("/auth/v1/settings").await;
+    settings.with_context(|| format!("found no devart login at {url}"))?;
+    if is_unencrypted(&url) {
+        warn!("warning: {url} does not use HTTPS, so your credentials are sent unencrypted");
+    }
+    let session = begin(it, &url).await;
+    let session = session.with_context(|| format!("could not log in to {url}"))?;
+    session.store()?;
+    let me = Remote::of_session(&session)?.get("/api/me").await?;
+    let role = me["role"].as_str().unwrap_or("no role yet");
+    say!("Logged in to {url} as {} ({role}).", session.email);
+    warn_of_precedence(&url);
+    Ok(())
+}
+
+async fn begin(it: &Login, url: &str) -> Result<Session> {
+    let uses_password = it.with_password || it.email.is_some();
+    if !uses_password && let Some(session) = browser::login(url, !it.no_browser).await? {
+        return Ok(session);
+    }
     ensure!(
         it.password_stdin || stdin().is_terminal(),
         "there is no terminal to prompt on. Pass --email and --password-stdin"
     );
-    let settings = Api::new(&url, "")?.get("/auth/v1/settings").await;
-    settings.with_context(|| format!("found no devart login at {url}"))?;
-    if is_unencrypted(&url) {
-        warn!("warning: {url} does not use HTTPS, so your password is sent unencrypted");
-    }
     let email = match &it.email {
         Some(email) => email.clone(),
         None => prompt("Email: ")?,
@@ -46,14 +69,7 @@ pub async fn login(it: &Login) -> Result<()> {
         true => prompt("")?,
         false => prompt_hidden("Password: ")?,
     };
-    let session = Session::begin(&url, email.trim(), &password).await;
-    let session = session.with_context(|| format!("could not log in to {url}"))?;
-    session.store()?;
-    let me = Remote::of_session(&session)?.get("/api/me").await?;
-    let role = me["role"].as_str().unwrap_or("no role yet");
-    say!("Logged in to {url} as {} ({role}).", session.email);
-    warn_of_precedence(&url);
-    Ok(())
+    Session::begin(url, email.trim(), &password).await
 }
 
 /// Ends the session on the server and deletes it here.

@@ -7,6 +7,7 @@ pub mod budget;
 pub mod call;
 pub mod costs;
 pub mod github;
+pub mod group;
 pub mod key;
 pub mod knowledge;
 pub mod login;

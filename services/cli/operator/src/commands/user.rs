@@ -40,8 +40,9 @@ pub enum User {
     Invite {
         #[arg(value_parser = names::new_email)]
         email: String,
+        /// The role in the project default; none for a member of other projects only
         #[arg(long, default_value = "viewer")]
-        role: Role,
+        role: Permission,
     },
     /// Change a user's role
     Role {
@@ -56,6 +57,16 @@ pub enum User {
         /// Read the password from standard input instead of generating one
         #[arg(long)]
         password_stdin: bool,
+    },
+    /// End a user's sessions, and block their sign-ins and personal keys
+    Suspend {
+        #[arg(value_parser = names::email)]
+        email: String,
+    },
+    /// Let a suspended user sign in and use their keys again
+    Unsuspend {
+        #[arg(value_parser = names::email)]
+        email: String,
     },
     /// List users and invitations with their roles
     List(Format),
@@ -114,6 +125,8 @@ pub async fn run(command: User) -> Result<()> {
             email,
             password_stdin,
         } => reset(&mut connection, &email, password_stdin).await?,
+        User::Suspend { email } => set_suspended(&mut connection, &email, true).await?,
+        User::Unsuspend { email } => set_suspended(&mut connection, &email, false).await?,
         User::List(_) => list(&mut connection).await?,
         User::Remove { email } => remove(&mut connection, &email).await?,
     }
@@ -135,15 +148,18 @@ async fn add(
     people::put(connection, email, password, role).await?;
     let what = if is_new { "a new" } else { "now" };
     say!("{email} is {what} {}", role.name());
-    if let Some(password) = made_up {
+    if let Some(password) = &made_up {
         say!("password: {password}");
+    }
+    if password.is_some() {
+        explain_recovery(connection).await?;
     }
     // Whoever was in before, or may do less now, may have given them out.
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())
 }
 
-async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Result<()> {
+async fn invite(connection: &mut PgConnection, email: &str, role: Permission) -> Result<()> {
     let signs_in_elsewhere = setting("SUPABASE_URL").is_some();
     let token = (!signs_in_elsewhere).then(Secret::random);
     // A setting that is wrong must not leave an invitation behind.
@@ -151,13 +167,13 @@ async fn invite(connection: &mut PgConnection, email: &str, role: Role) -> Resul
     let mailer = if signs_in_elsewhere { None } else { mailer()? };
     sqlx::query("select devart_private.invite_user($1, $2::devart.app_role, $3)")
         .bind(email)
-        .bind(role.name())
+        .bind(role.role())
         .bind(token.as_ref().map(|token| token.sha256().to_vec()))
         .execute(connection)
         .await
         .map_err(database::explain)
         .with_context(|| format!("inviting {email}"))?;
-    say!("{email} is invited as {}", role.name());
+    print_invited(email, role.role());
     let Some(link) = link else {
         say!("and gets that role once Supabase Auth has confirmed the address: invite them there");
         return Ok(());
@@ -223,10 +239,58 @@ async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) 
     Ok(())
 }
 
+/// Works without the API, because recovering an admin may need it.
+async fn set_suspended(
+    connection: &mut PgConnection,
+    email: &str,
+    is_suspended: bool,
+) -> Result<()> {
+    let id = people::account(connection, email).await?;
+    sqlx::query("select devart.set_user_suspended($1, $2)")
+        .bind(id)
+        .bind(is_suspended)
+        .execute(&mut *connection)
+        .await
+        .map_err(database::explain)?;
+    print_suspended(email, is_suspended);
+    if is_suspended {
+        given_keys::name(&given_keys::of(connection, email).await?);
+    }
+    Ok(())
+}
+
+async fn explain_recovery(connection: &mut PgConnection) -> Result<()> {
+    let are_on: bool = sqlx::query_scalar("select devart_private.passwords_are_on()")
+        .fetch_one(connection)
+        .await
+        .context("reading the setting password_sign_in")?;
+    if !are_on {
+        warn!(
+            "note: passwords are turned off. This one works for one hour, and only for an admin \
+             of the installation: choose \"Admin recovery\" on the login page"
+        );
+    }
+    Ok(())
+}
+
+fn print_suspended(email: &str, is_suspended: bool) {
+    match is_suspended {
+        true => say!("Suspended {email}. Their sessions and personal keys no longer work."),
+        false => say!("{email} can sign in and use their personal keys again."),
+    }
+}
+
+fn print_invited(email: &str, role: Option<&str>) {
+    match role {
+        Some(role) => say!("{email} is invited as {role}"),
+        None => say!("{email} is invited without a role in the project default"),
+    }
+}
+
 fn print_role(email: &str, role: Option<&str>) {
     match role {
         Some(role) => say!("{email} is now {role}"),
-        None => say!("{email} no longer has access"),
+        None => say!("{email} no longer has access to the project default"),
     }
 }
 
@@ -247,6 +311,7 @@ async fn reset(connection: &mut PgConnection, email: &str, password_stdin: bool)
     if let Some(password) = made_up {
         say!("password: {password}");
     }
+    explain_recovery(connection).await?;
     // Whoever was in may have given them out, until this moment.
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())
@@ -259,18 +324,21 @@ struct Line {
     last_sign_in_at: Option<OffsetDateTime>,
     invited_until: Option<OffsetDateTime>,
     known_at: Vec<String>,
+    suspended_at: Option<OffsetDateTime>,
 }
 
 async fn list(connection: &mut PgConnection) -> Result<()> {
     let lines: Vec<Line> = sqlx::query_as(
-        "select email, role::text, last_sign_in_at, invited_until, known_at
-         from devart_private.list_users()",
+        "select email, role::text, last_sign_in_at, invited_until, known_at, suspended_at
+         from devart_private.list_users() left join devart.suspended_users() on user_id = id
+         order by email",
     )
     .fetch_all(connection)
     .await
     .context("reading accounts")?;
     for it in lines {
         let since = match (it.last_sign_in_at, it.invited_until) {
+            _ if it.suspended_at.is_some() => "suspended".to_owned(),
             (_, Some(until)) => format!("invited until {}", until.date()),
             (Some(at), None) => format!("last log-in {}", at.date()),
             (None, None) => "never logged in".to_owned(),

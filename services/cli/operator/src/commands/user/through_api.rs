@@ -5,9 +5,8 @@ use anyhow::{Result, bail};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{User, print_role};
+use super::{User, print_invited, print_role, print_suspended};
 use crate::given_keys::{self, GivenKey};
-use crate::people::Role;
 use crate::remote::Remote;
 
 pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
@@ -27,12 +26,24 @@ pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
             let users = remote.all("/api/users").await?;
             match users.iter().any(|it| it["email"] == email.to_lowercase()) {
                 true => set_role(remote, &email, Some(role.name())).await,
-                false => invite(remote, &email, role).await,
+                false => invite(remote, &email, Some(role.name())).await,
             }
         }
-        User::Invite { email, role } => invite(remote, &email, role).await,
+        User::Invite { email, role } => invite(remote, &email, role.role()).await,
         User::Role { email, role } => set_role(remote, &email, role.role()).await,
         User::Reset { email, .. } => reset(remote, &email).await,
+        User::Suspend { email } => {
+            let path = format!("/api/users/{}/suspension", remote.user(&email).await?);
+            let response = remote.put(&path, &json!({})).await?;
+            print_suspended(&email, true);
+            print_keys(&response)
+        }
+        User::Unsuspend { email } => {
+            let path = format!("/api/users/{}/suspension", remote.user(&email).await?);
+            remote.delete(&path).await?;
+            print_suspended(&email, false);
+            Ok(())
+        }
         User::Remove { email } => {
             let id = remote.user(&email).await?;
             let response = remote.delete(&format!("/api/users/{id}")).await?;
@@ -43,10 +54,10 @@ pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
     }
 }
 
-async fn invite(remote: &Remote, email: &str, role: Role) -> Result<()> {
-    let body = json!({"email": email, "role": role.name()});
+async fn invite(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> {
+    let body = json!({"email": email, "role": role});
     let invited = remote.post("/api/users", &body).await?;
-    say!("{email} is invited as {}", role.name());
+    print_invited(email, role);
     match invited["is_mailed"] == true {
         true => say!("The link is sent by email, and is valid for seven days."),
         false => say!(
@@ -71,7 +82,7 @@ async fn reset(remote: &Remote, email: &str) -> Result<()> {
         .post("/auth/v1/recover", &json!({"email": email}))
         .await?;
     say!("Requested a password reset link for {email}. The API emails it if SMTP_URL is set.");
-    say!("The password and sessions still work. To block access: devart user role {email} none");
+    say!("The password and sessions still work. To block access: devart user suspend {email}");
     Ok(())
 }
 

@@ -1,0 +1,43 @@
+-- Suspended users keep their account, but have no role (role_in) and no session (begin_session).
+
+-- Returns the keys that the user issued. Errors: 22023, 42501, P0002, 55000 oneself.
+create or replace function devart.set_user_suspended(user_id uuid, suspended boolean)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.require_admin_of(user_id);
+    perform devart_private.lock_user(user_id);
+    if not exists (select from auth.users u where u.id = user_id) then
+        perform devart_private.refuse_argument(
+            'user_id', format('No account has the id %s.', user_id), 'P0002');
+    elsif suspended is null then
+        perform devart_private.refuse_argument('suspended', 'must be true or false');
+    elsif suspended then
+        insert into devart_private.suspended_users values (user_id) on conflict do nothing;
+        perform devart_private.end_sessions(user_id, null, 'global');
+        perform devart_private.withdraw_links(user_id);
+        -- A suspended admin must not return through an invitation to a second address.
+        with withdrawn as (
+            delete from devart_private.invitations i where i.invited_by = user_id returning i.email
+        )
+        delete from devart_private.mailed_links l using withdrawn w
+        where l.email = w.email and l.purpose = 'invite';
+    else
+        delete from devart_private.suspended_users s where s.user_id = user_id;
+    end if;
+    return devart_private.keys_to_replace(devart_private.address_of(user_id));
+end
+$$;
+
+create or replace trigger suspended_users_audit after insert or delete
+    on devart_private.suspended_users
+    for each row execute function devart_private.audit();
+
+-- Empty except for operators and admins of the installation.
+create or replace function devart.suspended_users()
+returns table (user_id uuid, suspended_at timestamptz) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select s.user_id, s.suspended_at from devart_private.suspended_users s
+    where (select not devart_private.is_api_caller() or devart.may_administer())
+$$;
