@@ -4,6 +4,15 @@ export const texts = {
   services: "Services",
   ledger: "Ledger",
 
+  report: "Report",
+  reportGroups: { project: "Project", user: "User", key: "Key", model: "Model", month: "Month", tag: "Tag" },
+  noGroup: (group: string) => `No ${group}`,
+  tagName: "Tag name",
+  exampleTag: "customer",
+  allProjects: "All projects",
+  exportReport: "Export report",
+  projectBudgets: "Project budgets",
+
   exportCsv: "Export CSV",
   exportUsage: "Spending by day, service, agent, workflow and task kind",
   exportLedger: "Ledger",

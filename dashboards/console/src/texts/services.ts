@@ -151,21 +151,40 @@ export const texts = {
   priceEnded: "Price removed",
   priceActions: (unit: string) => `Actions for ${unit}`,
 
+  shared: "Shared",
+  ownSpending: "Shows this project's spending only",
+  shareService: "Share service",
+  shareTitle: (name: string) => `Share ${name}`,
+  shareBody: "Choose the projects that can use it. Members see only their own project's spending.",
+  allProjects: "All projects",
+
+  memberBudget: "Default budget per member",
+  memberBudgetIs: (limit: string) => `Default per member: ${limit}`,
+  memberBudgetBody:
+    "Applies to each member without a budget of their own, from their first call with a personal key. Agents that a member registered are not covered.",
+  memberPeriodNote: "Changing the period resets the amounts spent to zero.",
+  setMemberBudget: "Set default",
+  perPeriod: (money: string, period: string) => (period === "none" ? money : `${money} per ${period}`),
+
   scope: "Scope",
   allSpending: "All spending",
   scopes: {
     total: "Total",
+    project: "Project",
     agent: "Agent",
     task: "Task",
     run: "Workflow run",
     user: "User",
+    key: "Key",
   },
   scopeHints: {
     total: "Limits the combined spending on all models and services.",
     agent: "Limits everything the agent spends.",
     task: "Limits the task and its child tasks.",
     run: "Limits the run's tasks and their child tasks.",
-    user: "Limits the tasks that the user created and their child tasks.",
+    user: "Limits the user's personal keys and the tasks that they create in this project. Agents that the user registered are not covered.",
+    key: "Limits the calls made with a gateway key.",
+    project: "Limits everything spent in this project, by any agent or key.",
   },
   whose: "Applies to",
   whoseMissing: "Choose what the budget applies to.",
@@ -178,7 +197,7 @@ export const texts = {
   share: (used: number, limit: number) => (limit > 0 ? `${Math.round((100 * used) / limit)}%` : "–"),
   noBudgets: "No additional budgets",
   noBudgetsBody:
-    "Each service has its own budget. You can also limit total spending, an agent, a task, a workflow run or a user. This command limits your own tasks:",
+    "Each service has its own budget. You can also limit total spending, a project, an agent, a task, a workflow run, a user or a key. This command limits your own tasks:",
   noBudgetsCommand: (apiUrl: string, me: string) =>
     postCommand(
       `${apiUrl}/api/budgets`,

@@ -1,4 +1,4 @@
-import { apiQuery, useQuery } from "@/api";
+import { apiQuery, useCan, useQuery } from "@/api";
 import { PageLink } from "@/routing/links";
 import { texts } from "@/texts/ui";
 import { MoneyBar } from "./money";
@@ -8,7 +8,9 @@ import { Time } from "./time";
 export function TotalBudget({ isOptional = false }: { isOptional?: boolean }) {
   const budgets = useQuery(apiQuery("/api/budgets", { query: { scope: "total" } })).data?.items;
   const [budget] = budgets ?? [];
-  if (!budget && isOptional) return null;
+  // With several projects, the total budget is hidden from members.
+  const readsAll = useCan()("billing");
+  if (!budget && (isOptional || !readsAll)) return null;
   return (
     <div role="group" aria-label={texts.totalBudget} className="flex flex-col gap-2 text-sm">
       <div className="flex flex-wrap items-baseline gap-x-3">

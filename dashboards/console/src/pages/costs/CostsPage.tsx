@@ -1,14 +1,17 @@
 import { Download } from "lucide-react";
-import { api } from "@/api";
+import { api, useMe } from "@/api";
 import { Page, useCommands, useSearch, useSetSearch } from "@/app";
 import { parsePeriod, type Period, periodOf } from "@/lib/periods";
 import { texts } from "@/texts/costs";
 import { Button, Menu, PeriodPicker, useAction } from "@/ui";
+import { Report } from "./Report";
 import { TaskAnalyticsPanel } from "./TaskAnalyticsPanel";
 
 const groups = "day,service,agent,workflow,kind";
 
 export default function CostsPage() {
+  // A billing user without a role reads reports only.
+  const isMember = !!useMe()?.role;
   const asked = useSearch().period ?? "";
   const setSearch = useSetSearch();
   const chosen = parsePeriod(asked, Date.now());
@@ -22,11 +25,11 @@ export default function CostsPage() {
             value={chosen ? asked : "30d"}
             onChange={(next) => setSearch({ period: next === "30d" ? undefined : next })}
           />
-          <Export period={period} />
+          {isMember && <Export period={period} />}
         </>
       }
     >
-      <TaskAnalyticsPanel period={period} />
+      {isMember ? <TaskAnalyticsPanel period={period} /> : <Report period={period} />}
     </Page>
   );
 }

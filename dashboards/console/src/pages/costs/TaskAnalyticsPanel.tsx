@@ -8,12 +8,15 @@ import { Forecasts } from "./Forecasts";
 import { KindCosts } from "./KindCosts";
 import { Ledger } from "./Ledger";
 import { Outliers } from "./Outliers";
+import { Report } from "./Report";
 import { Spending } from "./Spending";
 
 /** What work has cost: by task, by service, and each amount. */
 export function TaskAnalyticsPanel({ period }: { period: Period }) {
   // Whatever is spent changes the row of its service.
   useFresh("service_registry", () => void refetch(["analytics"]));
+  // Members do not see the rows of shared services, but see their project's budget.
+  useFresh("budgets", () => void refetch(["analytics"]));
   return (
     <Tabs
       label={texts.title}
@@ -42,6 +45,7 @@ export function TaskAnalyticsPanel({ period }: { period: Period }) {
           ),
         },
         { id: "ledger", label: texts.ledger, content: <Ledger period={period} /> },
+        { id: "report", label: texts.report, content: <Report period={period} /> },
       ]}
     />
   );

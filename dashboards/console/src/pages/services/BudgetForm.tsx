@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { api, changesOf, type Schemas } from "@/api";
+import { api, changesOf, type Schemas, useCan } from "@/api";
 import { texts } from "@/texts/services";
 import {
   Combobox,
@@ -19,10 +19,14 @@ import { Whose } from "./Whose";
 
 type Scope = Schemas["BudgetScope"];
 
-const scopes = (["total", "agent", "task", "run", "user"] as const).map((value) => ({
+const scopes = (["total", "project", "agent", "task", "run", "user", "key"] as const).map((value) => ({
   value,
   label: texts.scopes[value],
 }));
+
+/** The scopes that name nothing, and that only admins of the installation set. */
+export const isInstallationScope = (scope: Scope): scope is "total" | "project" =>
+  scope === "total" || scope === "project";
 
 interface BudgetFormProps {
   /** Left out: a new one. */
@@ -32,12 +36,13 @@ interface BudgetFormProps {
 
 /** Limits what an agent, a task, a run or a person spends. */
 export function BudgetForm({ budget, onClose }: BudgetFormProps) {
+  const isInstallationAdmin = useCan()("installation");
   // As it was when the form opened: what others change meanwhile is not changed back.
-  const [initial] = useState(() => valuesOf(budget));
+  const [initial] = useState(() => valuesOf(budget, isInstallationAdmin ? "total" : "user"));
   const form = useForm({
     initial,
     check: ({ scope, scope_id, budget_usd, alert_thresholds }) => ({
-      scope_id: scope_id === null && scope !== "total" ? texts.whoseMissing : undefined,
+      scope_id: scope_id === null && !isInstallationScope(scope) ? texts.whoseMissing : undefined,
       budget_usd: budget_usd === null ? texts.limitMissing : undefined,
       alert_thresholds: parsePercentages(alert_thresholds) ? undefined : texts.thresholdsWrong,
     }),
@@ -66,18 +71,19 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
       }
       action={budget ? texts.editBudget : texts.addBudget}
     >
+      {budget?.scope === "user" && <p className="text-sm text-muted">{texts.scopeHints.user}</p>}
       {!budget && (
         <div className="grid gap-4 sm:grid-cols-[140px_1fr]">
           <Field form={form} name="scope" label={texts.scope}>
             {(bind) => (
               <Select
                 {...bind}
-                options={scopes}
+                options={scopes.filter(({ value }) => isInstallationAdmin || !isInstallationScope(value))}
                 onChange={(scope) => form.set({ scope, scope_id: null })}
               />
             )}
           </Field>
-          {scope !== "total" && (
+          {!isInstallationScope(scope) && (
             <Field form={form} name="scope_id" label={texts.whose}>
               {(bind) => <Combobox key={scope} {...bind} load={(words) => find(scope, words)} />}
             </Field>
@@ -119,9 +125,9 @@ interface Values {
   hard_limit: boolean;
 }
 
-function valuesOf(budget: Schemas["Budget"] | undefined): Values {
+function valuesOf(budget: Schemas["Budget"] | undefined, scope: Scope): Values {
   return {
-    scope: budget?.scope ?? "total",
+    scope: budget?.scope ?? scope,
     scope_id: budget?.scope_id ?? null,
     budget_usd: budget?.budget_usd ?? null,
     period: budget?.period ?? "none",
@@ -143,12 +149,18 @@ function limitsOf(values: Values) {
 }
 
 /** Those whose budget it may be, by name. */
-async function find(scope: Exclude<Scope, "total">, words: string): Promise<Option[]> {
+async function find(scope: Exclude<Scope, "total" | "project">, words: string): Promise<Option[]> {
   const has = (name: string) => name.toLowerCase().includes(words.trim().toLowerCase());
   switch (scope) {
     case "agent": {
       const { items } = await api.get("/api/agents", { query: { limit: 200 } });
       return items.filter(({ name }) => has(name)).map(({ id, name }) => ({ value: id, label: name }));
+    }
+    case "key": {
+      const { items } = await api.get("/api/keys", { query: { limit: 200 } });
+      return items
+        .filter(({ name, revoked_at }) => !revoked_at && has(name))
+        .map(({ id, name, prefix }) => ({ value: id, label: `${name} (${prefix})` }));
     }
     case "task":
       return findTasks(words);

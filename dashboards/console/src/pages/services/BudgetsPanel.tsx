@@ -17,13 +17,14 @@ import {
   useAction,
   useConfirm,
 } from "@/ui";
-import { BudgetForm } from "./BudgetForm";
+import { BudgetForm, isInstallationScope } from "./BudgetForm";
+import { MemberBudget } from "./MemberBudget";
 import { NextWindow } from "./NextWindow";
 import { useBudgetName, Whose } from "./Whose";
 
 type Budget = Schemas["Budget"];
 
-const scopes = (["total", "agent", "task", "run", "user"] as const).map((value) => ({
+const scopes = (["total", "project", "agent", "task", "run", "user", "key"] as const).map((value) => ({
   value,
   label: texts.scopes[value],
 }));
@@ -36,7 +37,10 @@ export function BudgetsPanel({ add }: { add: () => void }) {
   const isOver = ({ spent_usd, held_usd, budget_usd }: Budget) => spent_usd + held_usd >= budget_usd;
   return (
     <div className="flex min-h-80 grow flex-col gap-3">
-      <FilterBar filters={filters} />
+      <div className="flex flex-wrap items-center justify-between gap-3">
+        <FilterBar filters={filters} />
+        <MemberBudget />
+      </div>
       <DataTable
         list={budgets}
         columns={columns}
@@ -138,6 +142,7 @@ const columns: Column<Budget>[] = [
 function Change({ budget }: { budget: Budget }) {
   const [isEditing, setEditing] = useState(false);
   const name = useBudgetName(budget);
+  const needs = isInstallationScope(budget.scope) ? "installation" : "admin";
   const confirm = useConfirm();
   const remove = useAction({
     run: (_, key) => api.delete("/api/budgets/{id}", { path: { id: budget.id }, key }),
@@ -158,14 +163,14 @@ function Change({ budget }: { budget: Budget }) {
         size="sm"
         icon={Pencil}
         label={texts.editBudget}
-        needs="admin"
+        needs={needs}
         onClick={() => setEditing(true)}
       />
       <IconButton
         size="sm"
         icon={Trash2}
         label={texts.deleteBudget}
-        needs="admin"
+        needs={needs}
         isBusy={remove.isBusy}
         onClick={() => void ask()}
       />

@@ -39,7 +39,7 @@ export function PriceList({ service }: { service: Service }) {
       flush
       title={texts.prices}
       actions={
-        <Button size="sm" needs="admin" onClick={() => setSetting(true)}>
+        <Button size="sm" needs="installation" onClick={() => setSetting(true)}>
           {texts.setPrice}
         </Button>
       }
@@ -160,11 +160,11 @@ function PriceMenu({ service, price }: { service: Service; price: Price }) {
       <Menu
         trigger={<IconButton icon={Ellipsis} size="sm" label={texts.priceActions(price.unit)} />}
         items={[
-          !isOver && { label: texts.changePrice, needs: "admin", run: () => setDialog("set") },
-          { label: texts.correctPrice, needs: "admin", run: () => setDialog("correct") },
+          !isOver && { label: texts.changePrice, needs: "installation", run: () => setDialog("set") },
+          { label: texts.correctPrice, needs: "installation", run: () => setDialog("correct") },
           !isOver && {
             label: texts.endPriceAction,
-            needs: "admin",
+            needs: "installation",
             run: () => void askEnd(),
           },
         ]}

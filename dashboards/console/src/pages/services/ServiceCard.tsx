@@ -1,5 +1,6 @@
 import { Ellipsis } from "lucide-react";
 import type { ReactNode } from "react";
+import { useCan } from "@/api";
 import { EntityLink } from "@/app";
 import { texts } from "@/texts/services";
 import { Badge, Button, cx, IconButton, Mark, Menu, MoneyBar, Time, Tooltip } from "@/ui";
@@ -7,6 +8,7 @@ import { isPutOff, standing } from "./marks";
 import { NextWindow } from "./NextWindow";
 import { usedPart } from "./order";
 import type { ServiceStatus, Stop } from "./types";
+import { useIsShared } from "./use-is-shared";
 import { useServiceActions } from "./use-service-actions";
 
 /** From this part of its limit on, the button that raises it is in sight. */
@@ -16,6 +18,7 @@ const NEAR = 0.8;
 export function ServiceCard({ service, pause }: { service: ServiceStatus; pause: Stop | undefined }) {
   const { state, word } = standing(service, pause !== undefined);
   const { raise, items, dialog } = useServiceActions(service, pause !== undefined);
+  const { isShared } = useIsShared(service);
   const isSuspended = service.status === "SUSPENDED";
   const isNear = raise.blocked === false && (isSuspended || usedPart(service) >= NEAR);
   return (
@@ -32,6 +35,7 @@ export function ServiceCard({ service, pause }: { service: ServiceStatus; pause:
             {service.name}
           </EntityLink>
         </h2>
+        {isShared && <Badge>{texts.shared}</Badge>}
         {state !== "done" && <Badge tone={tones[state]}>{word}</Badge>}
         <Menu
           trigger={<IconButton icon={Ellipsis} size="sm" label={texts.actions(service.name)} />}
@@ -72,6 +76,8 @@ const tones = {
 
 /** The most urgent things that are to be said of it. */
 function Notes({ service, pause }: { service: ServiceStatus; pause: Stop | undefined }) {
+  const { isShared } = useIsShared(service);
+  const readsAll = useCan()("billing");
   const notes: [string, ReactNode][] = [];
   if (pause) notes.push(["pause", texts.pausedBy(pause.reason)]);
   if (isPutOff(service)) {
@@ -84,6 +90,7 @@ function Notes({ service, pause }: { service: ServiceStatus; pause: Stop | undef
       </Tooltip>,
     ]);
   }
+  if (isShared && !readsAll) notes.push(["own", texts.ownSpending]);
   notes.push(["window", <NextWindow key="window" end={service.window_end} />]);
   if (service.substitute_name) {
     notes.push(["substitute", `${texts.insteadOf} ${service.substitute_name}`]);

@@ -21,7 +21,7 @@ export function Whose({ budget }: { budget: Budget }) {
   const label = useBudgetName(budget);
   const { scope, scope_id: id, name } = budget;
   if (scope === "total") return label;
-  return name && scope !== "user" ? (
+  return name && (scope === "agent" || scope === "task" || scope === "run") ? (
     <EntityLink kind={scope} id={id}>
       {label}
     </EntityLink>

@@ -1,4 +1,4 @@
-import { CircleOff, Clock, Pause, Pencil, Play, Power, Tag, TrendingUp } from "lucide-react";
+import { CircleOff, Clock, Pause, Pencil, Play, Power, Share2, Tag, TrendingUp } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { api } from "@/api";
 import { texts } from "@/texts/services";
@@ -8,9 +8,11 @@ import { isPutOff } from "./marks";
 import { PriceDialog } from "./PriceDialog";
 import { RaiseBudgetDialog } from "./RaiseBudgetDialog";
 import { ServiceForm } from "./ServiceForm";
+import { ShareDialog } from "./ShareDialog";
 import type { ServiceStatus } from "./types";
+import { useIsShared } from "./use-is-shared";
 
-type Dialog = "raise" | "defer" | "price" | "edit";
+type Dialog = "raise" | "defer" | "price" | "edit" | "share";
 export type ServiceAction = MenuItem & { label: string };
 
 const touches = ["services", "stop", "overview", "analytics"];
@@ -19,6 +21,9 @@ const touches = ["services", "stop", "overview", "analytics"];
 export function useServiceActions(service: ServiceStatus, isPaused: boolean) {
   const [dialog, setDialog] = useState<Dialog | null>(null);
   const confirm = useConfirm();
+  const { isShared, canShare } = useIsShared(service);
+  const supervisor = isShared ? "installation" : "supervisor";
+  const admin = isShared ? "installation" : "admin";
   const path = { id: service.id };
   const pause = useAction({
     run: (reason: string, key) =>
@@ -56,39 +61,40 @@ export function useServiceActions(service: ServiceStatus, isPaused: boolean) {
   const raise: ServiceAction = {
     label: texts.raise,
     icon: TrendingUp,
-    needs: "supervisor",
+    needs: supervisor,
     blocked: !hasLimit && texts.noLimit,
     run: () => setDialog("raise"),
   };
   const toggle: ServiceAction = isPaused
-    ? { label: texts.resume, icon: Play, needs: "supervisor", run: () => resume.start() }
-    : { label: texts.pause, icon: Pause, needs: "supervisor", run: () => void askPause() };
+    ? { label: texts.resume, icon: Play, needs: supervisor, run: () => resume.start() }
+    : { label: texts.pause, icon: Pause, needs: supervisor, run: () => void askPause() };
   const defer: ServiceAction = isPutOff(service)
-    ? { label: texts.serveNow, icon: Clock, needs: "supervisor", run: () => serve.start() }
-    : { label: texts.defer, icon: Clock, needs: "supervisor", run: () => setDialog("defer") };
+    ? { label: texts.serveNow, icon: Clock, needs: supervisor, run: () => serve.start() }
+    : { label: texts.defer, icon: Clock, needs: supervisor, run: () => setDialog("defer") };
   const price: ServiceAction = {
     label: texts.setPrice,
     icon: Tag,
-    needs: "admin",
+    needs: "installation",
     apart: true,
     run: () => setDialog("price"),
   };
   const edit: ServiceAction = {
     label: texts.edit,
     icon: Pencil,
-    needs: "admin",
+    needs: admin,
     run: () => setDialog("edit"),
   };
   const isUsed = service.status !== "DISABLED";
   const power: ServiceAction = {
     label: isUsed ? texts.disable : texts.enable,
     icon: isUsed ? CircleOff : Power,
-    needs: "admin",
+    needs: admin,
     run: () => enable.start(!isUsed),
   };
+  const share: ServiceAction = { label: texts.shareService, icon: Share2, run: () => setDialog("share") };
   return {
     raise,
-    items: [raise, toggle, defer, price, edit, power],
+    items: [raise, toggle, defer, price, edit, ...(canShare ? [share] : []), power],
     isBusy: [pause, resume, serve, enable].some((action) => action.isBusy),
     dialog: dialog && dialogOf(dialog, service, () => setDialog(null)),
   };
@@ -102,6 +108,8 @@ function dialogOf(dialog: Dialog, service: ServiceStatus, onClose: () => void): 
       return <DeferDialog service={service} onClose={onClose} />;
     case "price":
       return <PriceDialog service={service} onClose={onClose} />;
+    case "share":
+      return <ShareDialog service={service} onClose={onClose} />;
     case "edit":
       return <ServiceForm service={service} onClose={onClose} />;
   }
