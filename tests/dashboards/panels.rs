@@ -10,6 +10,7 @@ use time::{Duration, OffsetDateTime};
 use super::world;
 use crate::support::Database;
 use crate::support::grafana::{Dashboard, TimeRange, text};
+use crate::support::projects::Project;
 
 /// A column, and what its values add up to in the world below when that is known beforehand.
 type Column = (&'static str, Option<f64>);
@@ -194,6 +195,28 @@ async fn each_panel_also_works_on_an_empty_database() -> Result<()> {
 }
 
 #[tokio::test]
+async fn the_project_filter_leaves_out_other_projects() -> Result<()> {
+    let db = world().await?;
+    let empty = Project::create(&db, "empty").await?;
+    let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
+    let dashboard = Dashboard::named("tasks.json")?;
+    let variable = dashboard.variables().last().context("the filter")?;
+    let choices = rows(&mut grafana, text(&variable["query"])).await?;
+    let names: Vec<&str> = choices.iter().map(|it| text(&it["__text"])).collect();
+    assert_eq!(names, ["All", "default", empty.name.as_str()]);
+    for query in dashboard.queries() {
+        let mut shown: Vec<Vec<Value>> = Vec::new();
+        for choice in &choices {
+            let sql = text(&query.target["rawSql"]).replace("$project", text(&choice["__value"]));
+            shown.push(rows(&mut grafana, &dashboard.expand(&sql, range())?).await?);
+        }
+        assert_eq!(shown[0].len(), shown[1].len(), "{}", query.panel);
+        assert_ne!(shown[1], shown[2], "{}", query.panel);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn no_panel_reads_all_finished_tasks() -> Result<()> {
     let db = Database::create().await?;
     let mut grafana = PgConnection::connect(&db.grafana_url()).await?;
@@ -207,7 +230,7 @@ async fn no_panel_reads_all_finished_tasks() -> Result<()> {
         let plan = plan.join("\n");
         let reads_all = plan.contains("Seq Scan on tasks");
         assert!(!reads_all, "{}: {plan}", query.panel);
-        if sql.contains("from devart.tasks") {
+        if sql.contains("t.finished_at") || sql.contains("t.claimed_at") {
             assert!(plan.contains("(id >= "), "{}: {plan}", query.panel);
             by_id += 1;
         } else {

@@ -450,7 +450,7 @@ grant select (id, name, description, status, budget_usd, period, time_zone, spen
               substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
               window_end, deferred_until, shared)
     on devart.service_registry to devart_grafana;
-grant select (scope, scope_id, budget_usd, period, spent_usd, held_usd, window_end)
+grant select (scope, scope_id, user_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;
 grant select (id, model_used, outcome, replayed, usage, cost_usd, first_byte_ms, duration_ms,
               created_at)

@@ -1024,5 +1024,6 @@ pub const GRAFANA_MAY: &[&str] = &[
     "read: select from devart.expected_hours",
     "read: select from devart.spending_forecast",
     "read: select from devart.task_flags",
+    "read: select from devart.projects",
     "read: select from devart.model_calls",
 ];
