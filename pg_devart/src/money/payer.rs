@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::isolation;
 use crate::lease_token;
 use crate::pg::spi::{Row, Session, statement};
+use crate::projects;
 use crate::row_reader::RowReader;
 use crate::stops::Work;
 
@@ -64,9 +65,13 @@ impl Payer {
         task_id: Option<Uuid>,
         attempt: Option<i32>,
     ) -> Self {
-        let project_id: Uuid = PROJECT.with(|statement| {
-            let rows = statement.rows(session, &[key_id.or(agent_id).into(), task_id.into()]);
-            rows.first().expect("a function gives a row").required(1)
+        // An index lookup costs less than a statement.
+        let of_agent = agent_id.and_then(|id| projects::of_agent(session, id));
+        let project_id: Uuid = of_agent.unwrap_or_else(|| {
+            PROJECT.with(|statement| {
+                let rows = statement.rows(session, &[key_id.or(agent_id).into(), task_id.into()]);
+                rows.first().expect("a function gives a row").required(1)
+            })
         });
         Payer {
             agent_id,
