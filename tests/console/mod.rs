@@ -57,6 +57,7 @@ files! {
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
+    costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { inspect } from "./inspection.mjs";
+import { account, signedIn, signIn, sql, visitor } from "./surroundings.mjs";
+
+const lead = account("viewer");
+sql("delete from devart.user_roles where role = 'viewer'");
+const smart = sql("select devart_private.shared_service('smart')");
+for (const [project, usd] of Object.entries({ support: 12, sales: 340 })) {
+  sql(`select devart.create_project('${project}');
+       set devart.project = '${project}';
+       insert into devart.budgets (scope, budget_usd, period) values ('project', 500, 'month');
+       select devart.charge_service('${smart}', ${usd})`);
+}
+sql(`select devart.set_project_member('support', '${lead}', 'admin')`);
+const admin = await signedIn("admin", "/costs?tab=report");
+const member = await visitor();
+
+test("an admin of the installation reads and exports the costs of all projects", async () => {
+  await admin.getByRole("row", { name: /sales.*\$340\.00/ }).waitFor();
+  await admin.getByRole("combobox").filter({ hasText: "Project" }).click();
+  await admin.getByRole("option", { name: "Model" }).click();
+  await admin.getByRole("row", { name: /support.*smart.*\$12\.00/ }).waitFor();
+  await inspect(admin, "costs-report");
+  const download = admin.waitForEvent("download");
+  await admin.getByRole("button", { name: "Export report" }).click();
+  assert.equal(
+    await readFile(await (await download).path(), "utf8"),
+    "project,model,calls,spent_usd\r\nsales,smart,1,340.000000\r\nsupport,smart,1,12.000000\r\n",
+  );
+});
+
+test("a project's admin sees its own spending and sets the default per member", async () => {
+  await member.goto("/p/support/services");
+  await signIn(member, lead);
+  await member.getByRole("article").getByText("$12.00").waitFor();
+  await inspect(member, "costs-shared");
+  await member.getByRole("tab", { name: "Budgets" }).click();
+  await member.getByRole("button", { name: "Set default" }).click();
+  const form = member.getByRole("dialog");
+  await form.getByText("Agents that a member registered are not covered").waitFor();
+  await form.getByLabel("Limit").fill("50");
+  await form.getByRole("button", { name: "Set default" }).click();
+  await member.getByText("Default per member: $50.00 per month").waitFor();
+  await inspect(member, "costs-budgets");
+});
+
+test("a service that is limited to another project leaves the member's page", async () => {
+  await admin.goto("/services");
+  await admin.getByRole("button", { name: "Actions for smart" }).click();
+  await admin.getByRole("menuitem", { name: "Share service" }).click();
+  const form = admin.getByRole("dialog");
+  await form.getByLabel("All projects").click();
+  await form.getByLabel("sales").click();
+  await inspect(admin, "costs-share");
+  await form.getByRole("button", { name: "Share service" }).click();
+  await form.waitFor({ state: "hidden" });
+  await member.goto("/p/support/services");
+  await member.getByText("No services yet").waitFor();
+});
