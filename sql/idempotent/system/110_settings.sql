@@ -72,7 +72,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'absolute deviation).',
      '{"type": "string", "enum": ["mean", "mad"]}'),
     ('max_lanes', '1000',
-     'The most distinct sets of required capabilities (lanes).',
+     'The most distinct sets of required capabilities (lanes) in one project.',
      '{"type": "integer", "unit": "lanes", "minimum": 1, "maximum": 100000}'),
     ('max_lanes_per_caller', '250',
      'The most distinct sets of required capabilities (lanes) that one caller may create.',

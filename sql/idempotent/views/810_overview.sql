@@ -17,14 +17,16 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(l) - 'place' order by l.place), '[]')
     from (
-        select w.service_id, w.service, w.status, w.budget_usd, w.spent_usd, w.held_usd,
-               w.window_end, w.deferred_until,
+        select s.id as service_id, s.name as service, s.status, s.budget_usd, w.spent_usd,
+               s.held_usd, w.window_end, s.deferred_until,
                row_number() over (
-                   order by w.status = 'SUSPENDED' desc,
-                       (w.spent_usd + w.held_usd) / nullif(w.budget_usd, 0) desc nulls last,
-                       w.service) as place
-        from devart.service_windows w
-        where w.budget_usd is not null and w.status <> 'DISABLED'
+                   order by s.status = 'SUSPENDED' desc,
+                       (w.spent_usd + s.held_usd) / nullif(s.budget_usd, 0) desc nulls last,
+                       s.name) as place
+        -- A shared service has no budget here for callers who may not read its total.
+        from devart_private.project_services() s
+        join devart.service_windows w on w.service_id = s.id
+        where s.budget_usd is not null and s.status <> 'DISABLED'
         order by place limit 10
     ) l
 $$;
@@ -59,7 +61,8 @@ begin
             select from devart_private.stops_in(devart.current_project()) s where s.scope = 'all'),
         'spent_today_usd', coalesce((
             select sum(u.spent_usd) from devart.usage_by('{day}', v_today, v_today) u), 0),
-        'held_usd', coalesce((select sum(s.held_usd) from devart.service_status s), 0),
+        'held_usd', coalesce((
+            select sum(s.held_usd) from devart_private.project_services() s), 0),
         'limits', devart_private.nearest_limits(),
         'queue', (select jsonb_agg(to_jsonb(c) order by c.status) from devart.task_counts() c),
         'agents', devart_private.agents_by_status(),

@@ -30,7 +30,7 @@ async fn many_projects(cluster: &BenchCluster, report: &mut Report) -> Result<()
         database.come_to_rest()?;
         // Each connection serves the agents of all projects, as those of the API do.
         let drain = include_str!("../../sql/drain.sql").replace(":agent", "md5(:n)::uuid");
-        sides.push((database, format!("\\set n random(1, {projects})\n{drain}")));
+        sides.push((database, format!("\\set n random(1, 200)\n{drain}")));
     }
     let time = in_turns(|turn| {
         let (database, script) = &sides[turn];

@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Prints the instructions that one claim and its completion take, in a temporary cluster.
+# Usage: instructions.sh POSTGRES_BIN_DIR DEVART_PROGRAM [PROJECTS]
+set -euo pipefail
+
+bin=${1:?the directory of a Postgres with pg_devart}
+devart=$(realpath "${2:?the devart program of the same version}")
+fill=$(sed "s/[$]PROJECTS/${3:-1}/g; s/[$]TASKS/20000/g" "$(dirname "$0")/sql/projects.sql")
+dir=$(mktemp -d)
+cd "$dir"
+
+as_server=(env)
+if [ "$(id -u)" = 0 ]; then
+    chown postgres .
+    as_server=(runuser -u postgres --)
+fi
+control() { "${as_server[@]}" "$bin/pg_ctl" --silent -D data -l log "$@"; }
+trap 'control stop 2>/dev/null || true; rm -rf "$dir"' EXIT
+
+"${as_server[@]}" "$bin/initdb" --no-sync -A trust -U postgres -E UTF8 data >/dev/null
+printf '%s\n' "shared_preload_libraries = pg_devart" "fsync = off" "listen_addresses = ''" \
+    "unix_socket_directories = '$dir'" >>data/postgresql.conf
+control start
+url="postgresql://postgres@/postgres?host=$dir"
+DATABASE_URL=$url "$devart" migrate >/dev/null
+"$bin/psql" -Xq -v ON_ERROR_STOP=1 "$url" -c "$fill" -c "vacuum analyze"
+control stop
+
+statements() {
+    echo "prepare claim (text) as select set_config('b.task', task_id::text, false)," \
+        "set_config('b.lease', lease_token::text, false) from devart.claim_next_task(md5(\$1)::uuid)"
+    echo "prepare complete as select status from devart.complete_task(" \
+        "current_setting('b.task')::uuid, current_setting('b.lease')::uuid)"
+    for n in $(seq "$1"); do
+        printf "execute claim ('%s')\nexecute complete\n" $((n % 200 + 1))
+    done
+}
+
+count() {
+    cp -a data "data$1"
+    statements "$1" | "${as_server[@]}" valgrind --tool=cachegrind --cache-sim=no \
+        --cachegrind-out-file=counts "$bin/postgres" --single -D "data$1" postgres >output 2>errors
+    if [ "$(grep -c 'set_config = ' output)" != $((2 * $1)) ] || grep -q ERROR errors; then
+        head -n 20 errors >&2
+        return 1
+    fi
+    sed -n 's/^summary: //p' counts
+}
+
+# The difference leaves out the start and each agent's first claim.
+short=$(count 200)
+long=$(count 600)
+echo $(((long - short) / 400))
