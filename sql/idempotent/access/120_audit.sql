@@ -9,6 +9,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return coalesce((p_row ->> 'project_id')::uuid, case p_table
         when 'projects' then (p_row ->> 'id')::uuid
+        when 'marketplace_items' then (p_row ->> 'publisher_project_id')::uuid
         when 'agent_api_keys' then (
             select a.project_id from devart.agents a where a.id = (p_row ->> 'agent_id')::uuid)
         when 'service_account_keys' then (

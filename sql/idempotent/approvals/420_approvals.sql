@@ -15,6 +15,9 @@
 -- and, if it is not (only) the matter of those whose task it is (devart_private.involved_in_task):
 --   approval_involved_<subject>(devart.approvals) returns table (id uuid, acted_at timestamptz)
 --     people, scripts and agents whose own matter it is, and when they made it that last
+-- and, if only some of the project's approvers may decide it:
+--   approval_objection_<subject>(devart.approvals, uuid, text) returns text
+--     why this user may not cast this vote, or null
 -- A subject without a file of its own is an exact action that an agent asks for
 -- (432_approval_action.sql).
 --
@@ -42,6 +45,8 @@ $$;
 
 -- An approval that nothing handles could not be decided, and would hold up the expiry of all
 -- others. People are reminded when half of its time is over (446_approval_alerts.sql).
+-- An approval belongs to its subject's project. If the subject is none of the rows below, it keeps
+-- the project that it is inserted with.
 create or replace function devart_private.approvals_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -49,6 +54,14 @@ begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
         perform devart_private.refuse_argument('subject', 'is not a supported approval subject');
     end if;
+    new.project_id := coalesce(case new.subject
+        when 'grant' then (
+            select g.project_id from devart.approval_grants g where g.id = new.subject_id)
+        when 'item' then (
+            select i.publisher_project_id from devart.marketplace_items i
+            where i.id = new.subject_id)
+        else (select t.project_id from devart.tasks t where t.id = new.subject_id)
+    end, new.project_id);
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
     end if;
@@ -120,6 +133,11 @@ begin
         v_approval, decide_approval.decision, decide_approval.comment);
     v_is_own := devart_private.check_voter(v_approval, decide_approval.decision);
     perform devart_private.refuse_second_vote(v_approval.id, v_voter);
+    if decide_approval.service_id is not null
+       and not devart_private.service_usable(decide_approval.service_id, v_approval.project_id) then
+        perform devart_private.refuse_argument(
+            'service_id', format('No service has the id %s.', decide_approval.service_id), '23503');
+    end if;
     insert into devart.approval_votes (
         approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request
     ) values (
@@ -198,8 +216,11 @@ declare
 begin
     -- A no cancels what depends on the task as well.
     perform devart_private.lock_with_dependents(
-        array(select a.subject_id from devart.approvals a where a.id = p_approval_id), false);
-    select a.* into v_approval from devart.approvals a where a.id = p_approval_id for update;
+        array(select a.subject_id from devart.approvals a
+              where a.id = p_approval_id and devart_private.in_project(a.project_id)),
+        false);
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and devart_private.in_project(a.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');

@@ -95,18 +95,37 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with recursive holders (id) as (
         -- The enum begins with who may do the most.
-        select r.user_id from devart.user_roles r
-        where r.user_id = p_person and r.role <= coalesce(p_approval.eligible_role, 'supervisor')
+        select p_person
+        where devart_private.role_in(p_approval.project_id, p_person)
+            <= coalesce(p_approval.eligible_role, 'supervisor')
         union
         select d.delegator
         from holders h
         join devart.approval_delegations d on d.approval_id = p_approval.id and d.delegate = h.id
-        join devart.user_roles r on r.user_id = d.delegator
-        where r.role <= coalesce(p_approval.eligible_role, 'supervisor')
+        where devart_private.role_in(p_approval.project_id, d.delegator)
+            <= coalesce(p_approval.eligible_role, 'supervisor')
     )
     select exists (
         select from holders h
         where p_approval.eligible_people is null or h.id = any (p_approval.eligible_people))
+$$;
+
+-- The subject's own reason to refuse this user's vote, or null.
+create or replace function devart_private.objection_of_subject(
+    p_approval devart.approvals, p_person uuid, p_decision text
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_handler regproc := devart_private.approval_handler('objection', p_approval.subject);
+    v_objection text;
+begin
+    if v_handler is not null then
+        execute format('select %s($1, $2, $3)', v_handler)
+        into v_objection using p_approval, p_person, p_decision;
+    end if;
+    return v_objection;
+end
 $$;
 
 -- Why this person may not give such a vote; null when they may. Whoever asked may always withdraw.
@@ -121,6 +140,7 @@ set search_path = pg_catalog, pg_temp as $$
             then 'nobody may approve their own request'
         when not devart_private.is_asked(p_approval, p_person)
             then 'this request is assigned to other approvers'
+        else devart_private.objection_of_subject(p_approval, p_person, p_decision)
     end
     from (
         select coalesce(p_person = any (devart_private.approval_interested(p_approval)), false)
@@ -220,8 +240,8 @@ begin
         perform devart_private.refuse_argument(
             'delegate_to', 'The delegate already has or had a vote on this request.');
     end if;
-    insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
-    values (p_approval.id, v_person, p_delegate, p_comment);
+    insert into devart.approval_delegations (approval_id, delegator, delegate, comment, project_id)
+    values (p_approval.id, v_person, p_delegate, p_comment, p_approval.project_id);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
@@ -270,7 +290,7 @@ set search_path = pg_catalog, pg_temp as $$
         select count(*) from (
             select v.voter from devart_private.votes_for(p_approval.id) v
             union
-            select r.user_id from devart.user_roles r
+            select r.user_id from devart_private.members_of(p_approval.project_id) r
             where r.role <= 'supervisor'
               -- `devart token` and the demo create this account. No user signs in with it.
               and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')

@@ -32,7 +32,8 @@ $$;
 -- What the preconditions of a task's actions are about: what they can name. Of the services, those
 -- whose names are in them.
 --   task       id, title, priority, payload, attempt, trust, repository
---   services   by name: status, remaining_usd (null without a limit), deferred
+--   services   by name: status, deferred, remaining_usd (null without a limit, and where it would
+--              reveal the spending of other projects)
 --   now        in UTC, as 2026-12-24T18:00:00Z
 create or replace function devart_private.facts_for(p_task_id uuid, p_preconditions text[])
 returns jsonb language sql stable
@@ -48,10 +49,13 @@ set search_path = pg_catalog, pg_temp as $$
             select coalesce(jsonb_object_agg(s.name, jsonb_build_object(
                 'status', s.status,
                 'remaining_usd', case when s.hard_limit and s.budget_usd is not null
+                        and (not s.shared or devart_private.has_one_project())
                     then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end,
                 'deferred', coalesce(s.deferred_until > now(), false))), '{}')
             from devart.service_registry s
-            where strpos(array_to_string(p_preconditions, ' '), s.name) > 0),
+            join devart.tasks t on t.id = p_task_id
+            where strpos(array_to_string(p_preconditions, ' '), s.name) > 0
+              and devart_private.service_usable(s.id, t.project_id)),
         'now', to_char(now() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
 $$;
 
@@ -122,9 +126,11 @@ begin
     select t.agent_id into v_agent_id from devart.tasks t
     where t.id = (
         select a.subject_id from devart.approvals a where a.id = consume_approval.approval_id)
+      and devart_private.in_project(t.project_id)
     for no key update;
     select a.* into v_approval from devart.approvals a
-    where a.id = consume_approval.approval_id for update;
+    where a.id = consume_approval.approval_id and devart_private.in_project(a.project_id)
+    for update;
     if not found then
         perform devart_private.refuse_argument(
             'approval_id',

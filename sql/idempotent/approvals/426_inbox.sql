@@ -21,7 +21,8 @@ set search_path = pg_catalog, pg_temp as $$
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
          unnest(enum_range(null::devart.task_trust)) r cross join lateral (
          select f.* from devart.tasks f
-         where f.status = 'FAILED' and f.priority = p and f.trust = r and uuid_send(f.id) > b.after
+         where f.project_id = (select devart.current_project())
+           and f.status = 'FAILED' and f.priority = p and f.trust = r and uuid_send(f.id) > b.after
            -- Those of a run are its own matter.
            and f.template_id is null and f.finished_at > now() - interval '7 days'
            and (f.id = any (p_ids)) = p_are_in
@@ -32,16 +33,19 @@ set search_path = pg_catalog, pg_temp as $$
     union all
     (select r.id, 'run', w.name, r.reason, r.finished_at
      from bounds b, devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-     where r.status = 'FAILED' and uuid_send(r.id) > b.after
+     where r.project_id = (select devart.current_project())
+       and r.status = 'FAILED' and uuid_send(r.id) > b.after
        and r.finished_at > now() - interval '7 days' and (r.id = any (p_ids)) = p_are_in
      order by uuid_send(r.id) limit p_max_rows)
     union all
     select s.id, 'schedule', s.name, s.reason, null
     from devart.schedules s
-    where not s.is_active and s.reason is not null and (s.id = any (p_ids)) = p_are_in
+    where s.project_id = (select devart.current_project())
+      and not s.is_active and s.reason is not null and (s.id = any (p_ids)) = p_are_in
     union all
     select s.id, 'stop', concat_ws(' ', s.scope, s.scope_id), s.reason, s.stopped_at
-    from devart.stops s where (s.id = any (p_ids)) = p_are_in
+    from devart_private.stops_in(devart.current_project()) s
+    where (s.id = any (p_ids)) = p_are_in
     union all
     select t.id, 'starved', t.title::text, format(
         'no online agent has the required capabilities: %s',
@@ -51,11 +55,13 @@ set search_path = pg_catalog, pg_temp as $$
         select w.id, w.title from devart.tasks w
         where w.status = 'TODO' and w.lane_id = l.id
         order by w.priority, w.ready_at limit 1) t
-    where l.starved_since is not null and (t.id = any (p_ids)) = p_are_in
+    where l.project_id = (select devart.current_project())
+      and l.starved_since is not null and (t.id = any (p_ids)) = p_are_in
     union all
     (select o.task_id, 'stuck', t.title::text, o.problem, o.since
      from devart_private.overdue_tasks() o join devart.tasks t on t.id = o.task_id
-     where o.task_id > p_after and (o.task_id = any (p_ids)) = p_are_in
+     where t.project_id = (select devart.current_project())
+       and o.task_id > p_after and (o.task_id = any (p_ids)) = p_are_in
      order by o.task_id limit p_max_rows)
 $$;
 
@@ -74,7 +80,8 @@ begin
     return query
     (select p.id, 'approval', null::text, p.summary::text, p.created_at
      from devart.approvals p
-     where p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
+     where p.project_id = (select devart.current_project())
+       and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
        and (p.id = any (v_snoozed)) = p_snoozed
      order by uuid_send(p.id) limit p_max_rows)
     union all
@@ -131,7 +138,7 @@ declare
     v_after uuid := coalesce(inbox.after, '00000000-0000-0000-0000-000000000000');
 begin
     perform devart_private.check_max_rows(inbox.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -202,7 +209,8 @@ declare
     v_task devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    select t.* into v_task from devart.tasks t where t.id = acknowledge_failure.task_id;
+    select t.* into v_task from devart.tasks t
+    where t.id = acknowledge_failure.task_id and devart_private.in_project(t.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', acknowledge_failure.task_id), 'P0002');

@@ -56,6 +56,7 @@ returns devart.approval_grants language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_grant devart.approval_grants;
+    v_project_id uuid := devart.current_project();
 begin
     perform devart_private.require_supervisor('people');
     if request_grant.subject is null or devart_private.has_own_handlers(request_grant.subject) then
@@ -80,13 +81,15 @@ begin
     perform devart_private.check_length('reason', request_grant.reason, 1000);
     if request_grant.agent_id is not null then
         perform devart_private.require_agent(request_grant.agent_id);
+        v_project_id := a.project_id from devart.agents a where a.id = request_grant.agent_id;
     end if;
+    perform devart_private.require_active_project(v_project_id);
     insert into devart.approval_grants as g (
-        subject, pattern, max_uses, expires_at, max_usd, agent_id, reason, requested_by
+        subject, pattern, max_uses, expires_at, max_usd, agent_id, reason, requested_by, project_id
     ) values (
         request_grant.subject, request_grant.pattern, request_grant.max_uses,
         request_grant.expires_at, devart.round_up_usd(request_grant.max_usd),
-        request_grant.agent_id, request_grant.reason, devart.my_id()
+        request_grant.agent_id, request_grant.reason, devart.my_id(), v_project_id
     )
     returning g.* into v_grant;
     perform devart_private.ask_for_grant(v_grant);
@@ -120,9 +123,11 @@ begin
     perform devart_private.require_supervisor('people');
     -- The approval first, as for whoever decides it.
     perform a.id from devart.approvals a
-    where a.subject = 'grant' and a.subject_id = end_grant.grant_id for update;
+    where a.subject = 'grant' and a.subject_id = end_grant.grant_id
+      and devart_private.in_project(a.project_id) for update;
     select g.ended_at is null into v_is_open from devart.approval_grants g
-    where g.id = end_grant.grant_id for update;
+    where g.id = end_grant.grant_id
+      and devart_private.in_project(g.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'grant_id', format('No grant has the id %s.', end_grant.grant_id), 'P0002');
@@ -171,6 +176,8 @@ begin
         where g.subject = p_question.subject and g.expires_at > now()
           and g.granted_at is not null and g.ended_at is null and g.uses < g.max_uses
           and (g.agent_id is null or g.agent_id = p_agent_id)
+          and g.project_id = (
+              select t.project_id from devart.tasks t where t.id = p_question.subject_id)
           and v_text ~ devart_private.pattern_as_regexp(g.pattern)
         order by g.expires_at
         limit 20

@@ -188,9 +188,12 @@ begin
     if confirm_step.result is not null then
         perform devart_private.check_json(confirm_step.result, 'result', 1048576);
     end if;
-    perform t.id from devart.tasks t where t.id = confirm_step.task_id for no key update;
-    select s.* into v_step from devart.task_steps s
-    where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
+    perform t.id from devart.tasks t
+    where t.id = confirm_step.task_id and devart_private.in_project(t.project_id) for no key update;
+    if found then
+        select s.* into v_step from devart.task_steps s
+        where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
+    end if;
     if not found then
         perform devart_private.refuse_argument(
             'key', 'The task has no step with this key.', 'P0002');

@@ -7,7 +7,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
         'approval_id', p_approval.id, 'subject', p_approval.subject,
         'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
-        'expires_at', p_approval.expires_at))
+        'expires_at', p_approval.expires_at), p_approval.project_id)
 $$;
 
 create or replace function devart_private.approvals_after_insert()
@@ -53,7 +53,7 @@ end
 $$;
 
 -- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
--- time, of all of them in one alert. Returns whether they are now.
+-- time, of all of them in one alert per project. Returns whether they are now.
 create or replace function devart_private.remind_of_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -75,12 +75,21 @@ begin
     ) then
         return 0;
     end if;
-    perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
-        'waiting', (select count(*) from (
-            select from devart.approvals a where a.status = 'PENDING' limit 1000) w),
-        'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
-        'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
-        'is_from_outside', devart.approval_trust(v_oldest) = 'external'));
+    for v_oldest in
+        select o.* from devart.projects p
+        cross join lateral (
+            select a.* from devart.approvals a where a.project_id = p.id and a.status = 'PENDING'
+            order by uuid_send(a.id) limit 1) o
+        where o.created_at <= now() - v_pause
+    loop
+        perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
+            'waiting', (select count(*) from (
+                select from devart.approvals a
+                where a.project_id = v_oldest.project_id and a.status = 'PENDING' limit 1000) w),
+            'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
+            'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
+            'is_from_outside', devart.approval_trust(v_oldest) = 'external'), v_oldest.project_id);
+    end loop;
     update devart_private.maintenance m set approvals_reminded_at = now() where m.only_row;
     return 1;
 end

@@ -22,13 +22,29 @@ set search_path = pg_catalog, pg_temp as $$
     order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
 $$;
 
+-- The project that a repository's event goes to: that of the event's rule, else that of the rule
+-- for pull requests, else "default".
+create or replace function devart_private.project_of_repository(
+    p_repository text, p_event text default 'pull_request', p_action text default null
+)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        (devart_private.rule_of_repository(p_repository, p_event, p_action)).project_id,
+        (devart_private.rule_of_repository(p_repository, 'pull_request')).project_id,
+        devart.default_project())
+$$;
+
 -- Sets the rule of a repository (owner/name), of all others of an owner (owner/*), or of all others
 -- (*); there is one for each event: pull_request, or any that devart does not read itself, by
 -- GitHub's name of it, and with an action for that alone (issues.opened). workflow: the name of the
 -- one that is started. Otherwise required_capabilities are those of a single task. priority: of
 -- that task, or of those of the workflow whose template says none. trust: internal if people who
--- may push there are to be trusted as one's own; what others may cause never is. For admins.
--- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 42501.
+-- may push there are to be trusted as one's own; what others may cause never is.
+-- The work is created in the current project. For admins of the installation, since a rule gives
+-- its project access to the repository.
+-- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow,
+-- 23505 another project has this rule, 42501.
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default 'CRITICAL',
@@ -39,10 +55,12 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_column
 declare
     v_rule devart.github_rules;
+    v_project_id uuid := devart.current_project();
     v_event text := coalesce(set_github_rule.event, 'pull_request');
     v_capabilities devart.task_capabilities := set_github_rule.required_capabilities;
 begin
-    perform devart_private.require_admin('people');
+    perform devart_private.require_installation_admin();
+    perform devart_private.require_active_project(v_project_id);
     if not coalesce(set_github_rule.repository
         ~ '^([A-Za-z0-9._-]{1,100}/([A-Za-z0-9._-]{1,100}|[*])|[*])$', false) then
         perform devart_private.refuse_argument('repository', 'must be owner/name, owner/* or *');
@@ -57,7 +75,7 @@ begin
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
             'workflow', 'Specify exactly one of workflow and required_capabilities.');
-    elsif devart_private.newest_workflow(set_github_rule.workflow) is null
+    elsif devart_private.newest_workflow(set_github_rule.workflow, v_project_id) is null
           and set_github_rule.workflow is not null then
         perform devart_private.refuse_argument(
             'workflow',
@@ -78,18 +96,27 @@ begin
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, updated_at = now()
+    where r.project_id = excluded.project_id
     returning r.* into v_rule;
+    if not found then
+        perform devart_private.refuse_argument('repository', format(
+            'The project "%s" has a rule for %s of %s. Remove it there first.',
+            p.name, r.event, r.repository), '23505')
+        from devart.github_rules r join devart.projects p on p.id = r.project_id
+        where lower(r.repository) = lower(set_github_rule.repository) and r.event = v_event;
+    end if;
     return v_rule;
 end
 $$;
 
--- Ends a rule; what it began goes on. For admins. Errors: P0002, 42501.
+-- Ends a rule; what it began goes on. For admins of the installation. Errors: P0002, 42501.
 create or replace function devart.delete_github_rule(id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.require_admin('people');
-    delete from devart.github_rules r where r.id = delete_github_rule.id;
+    perform devart_private.require_installation_admin();
+    delete from devart.github_rules r
+    where r.id = delete_github_rule.id and devart_private.in_project(r.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'id', format('No rule has the id %s.', delete_github_rule.id), 'P0002');
@@ -139,6 +166,8 @@ begin
             'unread', format('the payload is invalid: %s', left(p_problem, 500)));
     elsif v_answer is not null then
         return v_answer;
+    elsif devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer('ignored', 'the project of its rule is archived');
     end if;
     v_about := devart_private.github_event_payload(p_event, p_payload);
     if v_rule.workflow is null then

@@ -25,12 +25,13 @@ create or replace function devart_private.create_github_task(
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.tasks (
-        title, description, priority, required_capabilities, payload, trust, repository
+        title, description, priority, required_capabilities, payload, trust, repository, project_id
     )
     values (
         left(p_title, 500), p_about ->> 'url', coalesce(p_rule.priority, 'CRITICAL'),
         coalesce(p_rule.required_capabilities, '{code-review}'), p_about, p_trust,
-        case p_trust when 'external' then devart_private.github_name(p_about ->> 'repository') end)
+        case p_trust when 'external' then devart_private.github_name(p_about ->> 'repository') end,
+        coalesce(p_rule.project_id, devart.default_project()))
     returning id
 $$;
 
@@ -44,7 +45,7 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_run devart.workflow_runs;
-    v_workflow_id uuid := devart_private.newest_workflow(p_rule.workflow);
+    v_workflow_id uuid := devart_private.newest_workflow(p_rule.workflow, p_rule.project_id);
 begin
     if v_workflow_id is null then
         why_not := format('no version of the workflow %s can be started', p_rule.workflow);
@@ -145,10 +146,13 @@ begin
         return devart_private.github_answer(
             'ignored', 'a review of this head is under way', devart_private.task_of_link(v_link));
     end if;
+    v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
+    if devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer('ignored', 'the project of its rule is archived');
+    end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);
     end if;
-    v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
     v_trust := devart_private.trust_of_pull_request(v_rule, p_about);
     select null::uuid as run_id, null::text as why_not into v_begun;
     if v_rule.workflow is not null then

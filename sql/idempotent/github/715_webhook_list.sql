@@ -1,10 +1,28 @@
 -- Deliveries from outside: how pages show them, how GitHub is asked for them again, and when they
 -- are forgotten.
 
+-- A delivery is listed in the project of its task, else in that of its repository.
+create or replace function devart_private.deliveries_before_update()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.project_id := coalesce(
+        (select t.project_id from devart.tasks t where t.id = new.task_id),
+        case when new.repository is not null then
+            devart_private.project_of_repository(new.repository, new.event, new.action) end,
+        new.project_id);
+    return new;
+end
+$$;
+create or replace trigger deliveries_before_update before update of task_id, repository
+    on devart_private.webhook_deliveries
+    for each row execute function devart_private.deliveries_before_update();
+
 -- (Dropped: it had fewer columns.)
 drop function if exists devart.webhook_deliveries(uuid, int);
 
--- The newest first, for who may see all: at most max_rows (1 to 1000), of those before an id.
+-- The deliveries of the current project; in "default", admins of the installation see all.
+-- The newest first: at most max_rows (1 to 1000), of those before an id.
 -- reason: why no work came of one, or what is to be known of the work that did.
 -- Errors: 22023 max_rows out of range.
 create function devart.webhook_deliveries(
@@ -17,9 +35,13 @@ returns table (
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_shows_all boolean := v_project_id = devart.default_project()
+        and (not devart_private.is_api_caller() or devart.installation_role() = 'admin');
 begin
     perform devart_private.check_max_rows(webhook_deliveries.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -27,13 +49,15 @@ begin
         d.reason, d.repository, d.pull_number, d.action, r.asked_at
     from devart_private.webhook_deliveries d
     left join devart_private.github_redeliveries r on r.guid = d.delivery_id
-    where webhook_deliveries.before is null or d.id < webhook_deliveries.before
+    where (v_shows_all or d.project_id = v_project_id)
+      and (webhook_deliveries.before is null or d.id < webhook_deliveries.before)
     order by d.id desc limit webhook_deliveries.max_rows;
 end
 $$;
 
 -- Asks GitHub to make a delivery again, which it names by a UUID or a number, whatever became of it
--- here: one that work came of makes no more. For people who supervise.
+-- here: one that work came of makes no more. For supervisors. Those outside "default" can ask
+-- only for the deliveries of their project.
 -- Errors: 22023 delivery_id, 55000 no bridge to GitHub is there to ask, 42501.
 create or replace function devart.redeliver_github(delivery_id text)
 returns void language plpgsql security definer
@@ -43,6 +67,13 @@ declare
         then redeliver_github.delivery_id::bigint end;
 begin
     perform devart_private.require_supervisor('people');
+    if not devart.may_administer('people', 'supervisor') and not exists (
+        select from devart_private.webhook_deliveries d
+        where d.source = 'github' and d.delivery_id = redeliver_github.delivery_id
+          and devart_private.in_project(d.project_id)
+    ) then
+        perform devart_private.require_installation_admin();
+    end if;
     if v_number is null and not coalesce(
         redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
         perform devart_private.refuse_argument(

@@ -95,6 +95,9 @@ begin
         perform devart_private.refuse_argument('repository', 'must be owner/name');
     elsif p_pull_number is null or p_pull_number < 1 then
         perform devart_private.refuse_argument('pull_number', 'must be a number above 0');
+    elsif not devart_private.in_project(devart_private.project_of_repository(p_repository)) then
+        perform devart_private.refuse_argument('repository', format(
+            'is not covered by a rule or an App installation: %s', p_repository), 'P0002');
     end if;
     select p.* into v_pull_request from devart_private.pull_requests p
     where lower(p.name) = lower(p_repository)
@@ -144,6 +147,8 @@ begin
     end if;
     select l.* into v_link from devart_private.github_links l
     where l.id = (devart_private.link_of_task(p_task_id)).id
+      and devart_private.in_project(
+          (select t.project_id from devart.tasks t where t.id = p_task_id))
     for no key update;
     if not found then
         perform devart_private.refuse_argument(

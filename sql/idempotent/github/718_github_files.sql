@@ -104,10 +104,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_link devart_private.github_links;
 begin
-    if not devart_private.sees_all() and not devart.is_my_task(task_pull_request.task_id) then
+    if not devart_private.sees_project(devart.current_project())
+       and not devart.is_my_task(task_pull_request.task_id) then
         raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
-    if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
+    if not exists (
+        select from devart.tasks t
+        where t.id = task_pull_request.task_id and devart_private.in_project(t.project_id)
+    ) then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', task_pull_request.task_id), 'P0002');
     end if;

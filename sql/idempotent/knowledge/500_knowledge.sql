@@ -17,14 +17,27 @@ set search_path = pg_catalog, pg_temp as $$
     select sha256(convert_to(p_text, 'UTF8'))
 $$;
 
+-- The key of a text's vector. Projects share no vectors: a hit would reveal that another project
+-- has the same text. No text contains a zero byte, so the two forms cannot collide.
+create or replace function devart_private.embedding_digest(p_project_id uuid, p_text text)
+returns bytea language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(
+        case when p_project_id = devart.default_project() then ''
+            else decode('00', 'hex') || uuid_send(p_project_id) end
+        || convert_to(p_text, 'UTF8'))
+$$;
+
+drop function if exists devart_private.passage_digest(text, text, text);
+
 -- By what it is told whether a passage has a vector already. Titles say a good part of what a short
 -- text means. A long one means the same under any, and is not paid again for another.
 create or replace function devart_private.passage_digest(
-    p_title text, p_headings text, p_content text
+    p_project_id uuid, p_title text, p_headings text, p_content text
 )
 returns bytea language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.text_digest(case
+    select devart_private.embedding_digest(p_project_id, case
         when char_length(p_content) < 400
             then devart_private.passage_text(p_title, p_headings, p_content)
         else p_content end)
@@ -79,12 +92,13 @@ create or replace function devart_private.document_like(
 returns devart.knowledge_base language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_found devart.knowledge_base;
 begin
     perform devart_private.take_lock(hashtextextended(
-        'devart knowledge ' || coalesce(p_source, encode(p_digest, 'hex')), 0));
+        'devart knowledge ' || v_project_id || coalesce(p_source, encode(p_digest, 'hex')), 0));
     select k.* into v_found from devart.knowledge_base k
-    where k.chunk_of is null
+    where k.project_id = v_project_id and k.chunk_of is null
       and (k.source = p_source
            or p_source is null and k.source is null and k.content_sha256 = p_digest
               and k.title = p_title)
@@ -108,6 +122,7 @@ create or replace function devart.add_knowledge(
 returns devart.knowledge_base language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_digest bytea := devart_private.text_digest(add_knowledge.content);
     v_before devart.knowledge_base;
     v_document devart.knowledge_base;
@@ -117,6 +132,7 @@ declare
     v_old_texts bytea[];
 begin
     perform devart_private.require_supervisor('knowledge');
+    perform devart_private.require_active_project(v_project_id);
     perform devart_private.check_document(
         add_knowledge.title, add_knowledge.content, add_knowledge.metadata, add_knowledge.source,
         add_knowledge.trust);
@@ -131,7 +147,7 @@ begin
         select count(*) > 1 from devart_private.split_document(add_knowledge.content));
     if not v_is_long then
         v_input := devart_private.passage_digest(
-            add_knowledge.title, '', add_knowledge.content);
+            v_project_id, add_knowledge.title, '', add_knowledge.content);
     end if;
     if v_before.id is null then
         insert into devart.knowledge_base (
@@ -161,11 +177,12 @@ begin
         returning k.* into v_document;
     end if;
     -- Agents act on what documents say, so it counts who wrote them.
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (
         devart_private.actor(), case when v_before.id is null then 'insert' else 'update' end,
         'knowledge_base', v_document.id::text, devart_private.audited_document(v_before),
-        devart_private.audited_document(v_document));
+        devart_private.audited_document(v_document),
+        v_document.project_id);
     if v_is_long then
         perform devart_private.add_passages(v_document);
     end if;
@@ -188,11 +205,12 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.knowledge_base (
         title, content, metadata, trust, content_sha256, chunk_of, position, headings,
-        input_sha256, created_by)
+        input_sha256, created_by, project_id)
     select p_document.title, s.content, p_document.metadata, p_document.trust,
         devart_private.text_digest(s.content), p_document.id, s.position - 1, s.headings,
-        devart_private.passage_digest(p_document.title, s.headings, s.content),
-        p_document.created_by
+        devart_private.passage_digest(
+            p_document.project_id, p_document.title, s.headings, s.content),
+        p_document.created_by, p_document.project_id
     from devart_private.split_document(p_document.content)
         with ordinality as s (headings, content, position)
 $$;
@@ -243,6 +261,7 @@ begin
     perform devart_private.require_supervisor('knowledge');
     select k.* into v_document from devart.knowledge_base k
     where k.id = delete_knowledge.document_id and k.chunk_of is null
+      and devart_private.in_project(k.project_id)
     for update;
     if not found then
         return false;
@@ -252,10 +271,11 @@ begin
         where r.document_id = v_document.id);
     delete from devart.knowledge_base k where k.id = v_document.id;
     perform devart_private.forget_texts(v_texts);
-    insert into devart.audit_log (actor, action, table_name, row_id, before)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
     values (
         devart_private.actor(), 'delete', 'knowledge_base', v_document.id::text,
-        devart_private.audited_document(v_document));
+        devart_private.audited_document(v_document),
+        v_document.project_id);
     return true;
 end
 $$;

@@ -12,6 +12,13 @@
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().
 
+-- The projects for which nothing is sent to a paid model at present.
+create or replace function devart_private.embedding_paused_in()
+returns setof uuid language sql stable rows 5
+set search_path = pg_catalog, pg_temp as $$
+    select p.project_id from devart_private.embedding_pauses p where p.until > now()
+$$;
+
 -- Tells the bridge that there is work.
 create or replace function devart_private.call_embedder(p_queries boolean)
 returns void language sql
@@ -70,9 +77,9 @@ begin
     end if;
     -- On conflict the row is locked: a vector that somebody stores at this moment is seen below, or
     -- given by them.
-    insert into devart_private.embeddings as e (input_sha256, model, input)
+    insert into devart_private.embeddings as e (input_sha256, model, input, project_id)
     select distinct on (k.input_sha256) k.input_sha256, v_model,
-        devart_private.passage_text(k.title, k.headings, k.content)
+        devart_private.passage_text(k.title, k.headings, k.content), k.project_id
     from devart.knowledge_base k
     where k.id = any (p_ids) and k.position is not null
       and k.embedding_model is distinct from v_model
@@ -105,10 +112,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid;
 begin
-    insert into devart.service_registry (name, description, budget_usd, period)
-    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month')
+    insert into devart.service_registry (name, description, budget_usd, period, shared)
+    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month', true)
     on conflict (name) do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = p_name;
+    v_id := devart_private.shared_service(p_name);
     if not exists (
         select from devart.service_prices p where p.service_id = v_id and p.unit = 'input_token'
     ) then
@@ -172,9 +179,44 @@ begin
 end
 $$;
 
+-- Reserves money for a batch in a project, and answers as reserve_charge does. A refusal that does
+-- not apply to other projects has the scope "project".
+create or replace function devart_private.reserve_for_embedding(
+    p_service_id uuid, p_tokens bigint, p_project_id uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_previous uuid;
+    v_answer jsonb;
+begin
+    if devart_private.is_archived(p_project_id)
+       or not devart_private.service_usable(p_service_id, p_project_id) then
+        return '{"admitted": false, "scope": "project"}';
+    end if;
+    v_previous := devart_private.enter_project(p_project_id);
+    v_answer := devart_private.as_devart(
+        'select devart.reserve_charge(
+            ($1 ->> ''service_id'')::uuid, usage => $1 -> ''usage'', ttl => ''15 minutes'')',
+        jsonb_build_object(
+            'service_id', p_service_id,
+            'usage', jsonb_build_object('input_token', p_tokens)));
+    perform devart_private.enter_project(v_previous);
+    if v_answer ->> 'code' in ('stopped', 'paused')
+       and exists (select from devart.stops s where s.project_id = p_project_id) then
+        return v_answer || '{"scope": "project"}';
+    end if;
+    return v_answer;
+end
+$$;
+
+drop function if exists devart_private.hold_for_embedding(text, bigint);
+
 -- Holds money for a batch; null for a model that costs nothing. After a refusal nothing that costs
--- money is tried for a moment.
-create or replace function devart_private.hold_for_embedding(p_model text, p_tokens bigint)
+-- money is tried for a moment, in this project or in all.
+create or replace function devart_private.hold_for_embedding(
+    p_model text, p_tokens bigint, p_project_id uuid
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -185,13 +227,14 @@ begin
     if p_model = any (v_embedder.free_models) or v_embedder.service_id is null then
         return null;
     end if;
-    v_answer := devart_private.as_devart(
-        'select devart.reserve_charge(
-            ($1 ->> ''service_id'')::uuid, usage => $1 -> ''usage'', ttl => ''15 minutes'')',
-        jsonb_build_object(
-            'service_id', v_embedder.service_id,
-            'usage', jsonb_build_object('input_token', p_tokens)));
-    if not (v_answer ->> 'admitted')::boolean then
+    v_answer := devart_private.reserve_for_embedding(v_embedder.service_id, p_tokens, p_project_id);
+    if (v_answer ->> 'admitted')::boolean then
+        return v_answer;
+    elsif v_answer ->> 'scope' = 'project' then
+        insert into devart_private.embedding_pauses (project_id, until)
+        values (p_project_id, now() + interval '30 seconds')
+        on conflict (project_id) do update set until = excluded.until;
+    else
         update devart_private.embedder s
         -- Not for longer: people may raise the budget, or end a deferral.
         set paused_until = now() + interval '30 seconds'
@@ -258,7 +301,8 @@ begin
         select e.* into v_first from devart_private.embeddings e
         where e.embedding is null and e.is_query = claim_embeddings.queries and e.due_at <= now()
           and (v_embedder.models is null or e.model = any (v_embedder.models))
-          and (e.model = any (v_embedder.free_models) or v_embedder.paused_until <= now())
+          and (e.model = any (v_embedder.free_models) or v_embedder.paused_until <= now()
+               and e.project_id not in (select devart_private.embedding_paused_in()))
         order by e.due_at limit 1
         for no key update skip locked;
         if not found then
@@ -272,6 +316,7 @@ begin
                 where e.embedding is null and e.is_query = claim_embeddings.queries
                   and e.due_at <= now() and e.model = v_first.model
                   and e.failures <= v_first.failures and e.hold_ids is null
+                  and e.project_id = v_first.project_id
                 order by e.due_at
                 limit greatest(claim_embeddings.max_inputs >> 2 * least(v_first.failures, 10), 1)
                 for no key update skip locked);
@@ -291,8 +336,13 @@ begin
         from devart_private.embeddings e
         where e.input_sha256 = any (v_digests) and e.model = v_first.model;
     end loop;
-    v_hold := devart_private.hold_for_embedding(v_first.model, v_tokens);
+    v_hold := devart_private.hold_for_embedding(v_first.model, v_tokens, v_first.project_id);
     if not coalesce((v_hold ->> 'admitted')::boolean, true) then
+        if v_hold ->> 'scope' = 'project' then
+            -- Other projects continue in a new transaction, since this one has locked budgets.
+            perform devart_private.call_embedder(claim_embeddings.queries);
+            return null;
+        end if;
         return jsonb_build_object('refused', coalesce(v_hold ->> 'reason', 'no money'));
     end if;
     if v_hold is not null then
@@ -505,6 +555,7 @@ begin
         select from devart_private.embeddings e
         where e.embedding is null and not e.is_query and e.due_at < 'infinity'
           and e.model = v_embedder.model
+          and e.project_id not in (select devart_private.embedding_paused_in())
     ) then
         return 0;
     end if;
@@ -514,8 +565,9 @@ begin
         where k.status = 'PENDING' and k.position is null limit p_limit));
     v_ids := array(
         select k.id from devart.knowledge_base k
-        where k.status = 'PENDING' and k.position is not null
-           or k.embedding_model < v_embedder.model or k.embedding_model > v_embedder.model
+        where (k.status = 'PENDING' and k.position is not null
+               or k.embedding_model < v_embedder.model or k.embedding_model > v_embedder.model)
+          and k.project_id not in (select devart_private.embedding_paused_in())
         limit p_limit
         for no key update skip locked);
     -- Also why there is none: what was refused is not asked for again, and leaves the old model.
@@ -541,7 +593,8 @@ begin
         select from devart_private.embeddings e, devart_private.embedder s
         where e.embedding is null and e.is_query = q.are_queries and e.due_at <= now()
           and (s.models is null or e.model = any (s.models))
-          and (e.model = any (s.free_models) or s.paused_until <= now())
+          and (e.model = any (s.free_models) or s.paused_until <= now()
+               and e.project_id not in (select devart_private.embedding_paused_in()))
     ) and not exists (
         select from devart_private.outbox o
         where o.topic = 'openai.embedding' and o.buried_at is null);

@@ -22,7 +22,7 @@ $$;
 -- that knowledge_base.embedding_model names; embedding_model: only vectors of this one. model: the
 -- one that made the passage's vector.
 -- As many come as may be seen: the index goes on until it has found them and, if that was not
--- enough, or there are few passages, all are compared.
+-- enough, or the project has few passages, all are compared.
 -- Without sorting, as long as an index has the order: Postgres takes comparing all for cheap, since
 -- it does not count that vectors lie outside of their rows. Planned once for all arguments, as that
 -- takes a good part of a search.
@@ -52,9 +52,11 @@ returns table (
 )
 language plpgsql stable rows 50
 set search_path = pg_catalog, pg_temp set enable_sort = off set jit = off
+set enable_seqscan = off
 set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_column
 declare
+    v_project_id uuid := devart.current_project();
     v_ids uuid[] := '{}';
 begin
     if match_count is null or match_count not between 1 and 1000 then
@@ -62,7 +64,12 @@ begin
             using errcode = '22023', detail = '{"field": "match_count"}';
     end if;
     if (select c.reltuples >= 20000 from pg_class c
-        where c.oid = 'devart.knowledge_base'::regclass) then
+        where c.oid = 'devart.knowledge_base'::regclass)
+       -- The index holds all projects, and would miss the passages of a small one.
+       and (select true from devart.knowledge_base k
+            where k.project_id = v_project_id and k.embedding_model is not null
+            order by k.embedding_model offset 1000 limit 1)
+    then
         -- The first comparison loads pgvector with its settings. From 0.8 on the index goes on.
         perform query_embedding operator(%1$I.<=>) query_embedding;
         perform set_config(c.name, c.value, true)
@@ -73,7 +80,8 @@ begin
         where current_setting(c.name, true) is not null;
         v_ids := array(
             select k.id from devart.knowledge_base k
-            where k.embedding is not null and k.metadata @> match_knowledge.filter
+            where k.project_id = v_project_id
+              and k.embedding is not null and k.metadata @> match_knowledge.filter
               and (match_knowledge.embedding_model is null
                    or k.embedding_model = match_knowledge.embedding_model)
             order by k.embedding operator(%1$I.<=>) match_knowledge.query_embedding
@@ -83,7 +91,8 @@ begin
         -- Plus 0: no index has that.
         v_ids := array(
             select k.id from devart.knowledge_base k
-            where k.embedding is not null and k.metadata @> match_knowledge.filter
+            where k.project_id = v_project_id
+              and k.embedding is not null and k.metadata @> match_knowledge.filter
               and (match_knowledge.embedding_model is null
                    or k.embedding_model = match_knowledge.embedding_model)
             order by (k.embedding operator(%1$I.<=>) match_knowledge.query_embedding) + 0, k.id
@@ -116,6 +125,7 @@ returns table (id uuid, score float8) language plpgsql stable security definer r
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
+    v_project_id uuid := devart.current_project();
     v_words tsquery[];
     v_weights float8[];
     v_found tsquery;
@@ -136,7 +146,8 @@ begin
         select q.word,
             (select count(*) from (
                 select from devart.knowledge_base k
-                where k.search @@ q.word and k.position is not null limit 5001) n) as passages
+                where k.project_id = v_project_id
+                  and k.search @@ q.word and k.position is not null limit 5001) n) as passages
         from unnest(devart.search_terms(query)) l (lexeme)
         cross join lateral (
             select ('''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''')::tsquery
@@ -151,7 +162,8 @@ begin
             select sum(w.weight * ts_rank(k.search, w.word))
             from unnest(v_words, v_weights) w (word, weight)) as score
         from devart.knowledge_base k
-        where k.search @@ coalesce(v_found, v_words[1]) and k.position is not null
+        where k.project_id = v_project_id
+          and k.search @@ coalesce(v_found, v_words[1]) and k.position is not null
           and k.metadata @> filter
         limit 50000
     ) r;
@@ -166,17 +178,19 @@ begin
 end
 $$;
 
--- The models that passages have vectors of: one, or two while a new one takes over.
+-- The embedding models of the current project: one, or two while a new one takes over.
 create or replace function devart_private.knowledge_models()
 returns setof text language sql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
     with recursive models (model) as (
         (select k.embedding_model from devart.knowledge_base k
-         where k.embedding_model is not null order by k.embedding_model limit 1)
+         where k.project_id = (select devart.current_project())
+           and k.embedding_model is not null order by k.embedding_model limit 1)
         union all
         select (
             select k.embedding_model from devart.knowledge_base k
-            where k.embedding_model > m.model order by k.embedding_model limit 1)
+            where k.project_id = (select devart.current_project())
+              and k.embedding_model > m.model order by k.embedding_model limit 1)
         from models m where m.model is not null
     )
     select m.model from models m where m.model is not null
@@ -186,7 +200,7 @@ $$;
 create or replace function devart_private.may_search()
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.sees_all()
+    select devart_private.sees_project(devart.current_project())
         or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
 $$;
 
@@ -198,7 +212,8 @@ create or replace function devart.prepare_search(query text)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
-    v_digest bytea := devart_private.text_digest(btrim(prepare_search.query));
+    v_project_id uuid := devart.current_project();
+    v_digest bytea := devart_private.embedding_digest(v_project_id, btrim(prepare_search.query));
     v_missing text[];
 begin
     if prepare_search.query is null or prepare_search.query !~ '\S' then
@@ -211,7 +226,8 @@ begin
     v_missing := array(
         select m from devart_private.knowledge_models() m, devart_private.embedder s
         where (s.models is null or m = any (s.models))
-          and (m = any (s.free_models) or s.paused_until <= now()) and not exists (
+          and (m = any (s.free_models) or s.paused_until <= now()
+               and v_project_id not in (select devart_private.embedding_paused_in())) and not exists (
             select from devart_private.embeddings e
             where e.input_sha256 = v_digest and e.model = m
               -- Or it was refused.
@@ -221,9 +237,10 @@ begin
     if v_missing <> '{}' and not current_setting('transaction_read_only')::boolean
        and (select count(*) from (
                 select from devart_private.embeddings e
-                where e.is_query and e.embedding is null limit 1000) n) < 1000 then
-        insert into devart_private.embeddings (input_sha256, model, input, is_query)
-        select v_digest, m, btrim(prepare_search.query), true from unnest(v_missing) m
+                where e.is_query and e.embedding is null and e.project_id = v_project_id
+                limit 1000) n) < 1000 then
+        insert into devart_private.embeddings (input_sha256, model, input, is_query, project_id)
+        select v_digest, m, btrim(prepare_search.query), true, v_project_id from unnest(v_missing) m
         on conflict (input_sha256, model) do nothing;
         if found then
             perform devart_private.call_embedder(true);
@@ -248,7 +265,8 @@ set search_path = pg_catalog, pg_temp as $$
     select e.model, e.embedding
     from devart_private.knowledge_models() m
     join devart_private.embeddings e
-        on e.input_sha256 = devart_private.text_digest(btrim(query_embeddings.query))
+        on e.input_sha256 = devart_private.embedding_digest(
+            (select devart.current_project()), btrim(query_embeddings.query))
         and e.model = m
     where e.embedding is not null and (select devart_private.may_search())
 $$

@@ -62,11 +62,26 @@ begin
     perform devart_private.check_agent_manifest(p_manifest);
     select n into v_missing
     from jsonb_array_elements_text(coalesce(p_manifest -> 'services', '[]')) n
-    where not exists (select from devart.service_registry s where s.name = n)
+    where not exists (
+        select from devart.service_registry s
+        where s.name = n and devart_private.service_usable(s.id, (select devart.current_project())))
     limit 1;
     if found then
         perform devart_private.refuse_argument(
             'services', format('refers to an unknown service: %s', left(v_missing, 100)));
+    end if;
+end
+$$;
+
+-- Refuses changes to an item of another project, except by admins of the installation.
+-- Errors: 42501.
+create or replace function devart_private.require_publisher(p_name text, p_project_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.in_project(p_project_id) and not devart.may_administer('tasks') then
+        perform devart_private.refuse_argument(
+            'name', format('The item %s is published by another project.', p_name), '42501');
     end if;
 end
 $$;
@@ -86,8 +101,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_item devart.marketplace_items;
     v_type devart.item_type;
+    v_project_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_active_project(devart.current_project());
     v_item.name := publish_item.name;
     v_item.version := publish_item.version;
     v_item.type := publish_item.type;
@@ -99,20 +116,24 @@ begin
     perform devart_private.check_manifest(publish_item.type, publish_item.manifest);
     -- Two that are published at once are of one type, too.
     perform devart_private.take_lock(hashtextextended('devart item ' || publish_item.name, 0));
-    select i.type into v_type from devart.marketplace_items i
-    where i.name = publish_item.name limit 1;
+    select i.type, i.publisher_project_id into v_type, v_project_id
+    from devart.marketplace_items i where i.name = publish_item.name limit 1;
+    v_project_id := coalesce(v_project_id, devart.current_project());
+    perform devart_private.require_publisher(publish_item.name, v_project_id);
     if v_type <> publish_item.type then
         perform devart_private.refuse_argument(
             'type', format('must be %s to match the other versions', v_type));
     end if;
     insert into devart.marketplace_items as i (
-        name, version, type, description, tags, repository_url, manifest, digest, publisher, status)
+        name, version, type, description, tags, repository_url, manifest, digest, publisher, status,
+        publisher_project_id)
     values (
         v_item.name, v_item.version, v_item.type, v_item.description, v_item.tags,
         v_item.repository_url, publish_item.manifest,
         sha256(convert_to(publish_item.manifest::text, 'UTF8')), devart.my_id(),
         case when devart_private.setting('marketplace_approval') = 'true'
-            then 'proposed' else 'active' end::devart.item_status)
+            then 'proposed' else 'active' end::devart.item_status,
+        v_project_id)
     on conflict do nothing
     returning i.* into v_item;
     if not found then
@@ -164,6 +185,7 @@ begin
     end if;
     perform devart_private.check_length('reason', set_item_status.reason, 1000);
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
+    perform devart_private.require_publisher(v_item.name, v_item.publisher_project_id);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
             'version', 'This version has not been approved yet.', '55000');

@@ -1,4 +1,4 @@
--- What there is in the marketplace, and what was observed of it here.
+-- What there is in the marketplace, and what was observed of it in the current project.
 
 -- Of each name the version that is installed when none is asked for: the newest that can be; no
 -- pre-release as long as there is another, and then rather one that is not deprecated.
@@ -27,7 +27,7 @@ begin
         where r.workflow_id = w.id and r.status in ('COMPLETED', 'FAILED')
         order by r.id desc limit p_most
     ) r
-    where w.item_id = any (p_item_ids);
+    where w.item_id = any (p_item_ids) and w.project_id = (select devart.current_project());
     return query
     select a.id, t.finished_at, t.status = 'FAILED', coalesce((
         select sum(c.amount_usd) from devart.charges c
@@ -45,7 +45,7 @@ begin
         ) l
         order by l.id desc limit p_most
     ) t
-    where a.item_id = any (p_item_ids);
+    where a.item_id = any (p_item_ids) and a.project_id = (select devart.current_project());
 end
 $$;
 
@@ -63,7 +63,7 @@ declare
     v_days constant interval := interval '30 days';
     v_figures jsonb;
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return null;
     end if;
     with used as (
@@ -133,16 +133,19 @@ declare
 begin
     perform devart_private.check_max_rows(coalesce(max_rows, 1));
     -- Nobody looks for so much, and each item would be compared with all of it.
-    if greatest(char_length(query), char_length(tag)) > 2000 or not devart_private.sees_all() then
+    if greatest(char_length(query), char_length(tag)) > 2000
+       or not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     -- Only what is installed has uses to count; the rest comes by name.
     if by_use then
         v_installed := array(
             select distinct i.name from devart.marketplace_items i where i.id = any (array(
-                select w.item_id from devart.workflows w where w.item_id is not null
+                select w.item_id from devart.workflows w
+                where w.item_id is not null and w.project_id = (select devart.current_project())
                 union
-                select a.item_id from devart.agents a where a.item_id is not null)));
+                select a.item_id from devart.agents a
+                where a.item_id is not null and a.project_id = (select devart.current_project()))));
     end if;
     return query execute format($sql$
         select * from (

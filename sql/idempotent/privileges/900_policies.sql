@@ -246,6 +246,8 @@ create policy agent_sandboxes_read_own on devart.agent_sandboxes for select to d
     using (agent_id = (select devart.my_agent_id()) or task_id = (select devart.my_task_id()));
 create policy sandbox_uses_read on devart.sandbox_uses for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.sandbox_uses as restrictive to authenticated
+    using (exists (select from devart.agent_sandboxes s where s.id = sandbox_id));
 create policy sandbox_uses_read_own on devart.sandbox_uses for select to devart_agent
     using (sandbox_id in (
         select s.id from devart.agent_sandboxes s
@@ -286,6 +288,8 @@ create policy approvals_read on devart.approvals for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy approval_votes_read on devart.approval_votes for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.approval_votes as restrictive to authenticated
+    using (exists (select from devart.approvals a where a.id = approval_votes.approval_id));
 create policy approval_delegations_read on devart.approval_delegations for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy approval_grants_read on devart.approval_grants for select to authenticated
@@ -296,14 +300,20 @@ create policy workflows_read on devart.workflows for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy task_templates_read on devart.task_templates for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.task_templates as restrictive to authenticated
+    using (exists (select from devart.workflows w where w.id = workflow_id));
 create policy workflow_runs_read on devart.workflow_runs for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy run_nodes_read on devart.run_nodes for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.run_nodes as restrictive to authenticated
+    using (exists (select from devart.workflow_runs r where r.id = run_id));
 create policy schedules_read on devart.schedules for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy schedule_starts_read on devart.schedule_starts for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.schedule_starts as restrictive to authenticated
+    using (exists (select from devart.schedules s where s.id = schedule_id));
 
 -- rules for GitHub's repositories: changed by functions only
 create policy github_rules_read on devart.github_rules for select to authenticated

@@ -130,7 +130,8 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (select from devart.stops) and exists (
-        select from devart.stops s, devart_private.line_of_work(null, p_sandbox.task_id) l
+        select from devart_private.stops_in(p_sandbox.project_id) s,
+            devart_private.line_of_work(null, p_sandbox.task_id) l
         where s.scope = 'all'
            or s.scope = 'agent' and s.scope_id = p_sandbox.agent_id
            or s.scope = 'service' and s.scope_id = p_sandbox.service_id

@@ -363,7 +363,8 @@ begin
         end if;
         return null;
     end if;
-    select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and devart_private.in_project(t.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', p_task_id), 'P0002');
@@ -419,6 +420,10 @@ declare
 begin
     v_sandbox.agent_id := devart_private.agent_of_sandbox(request_sandbox.agent_id);
     perform devart_private.require_right_to_token(request_sandbox.task_id);
+    v_sandbox.project_id := a.project_id from devart.agents a where a.id = v_sandbox.agent_id;
+    if request_sandbox.task_id is null then
+        perform devart_private.require_active_project(v_sandbox.project_id);
+    end if;
     v_runner := devart_private.runner_at_work();
     v_sandbox.image := coalesce(
         request_sandbox.image, nullif(devart_private.setting('sandbox_image') #>> '{}', ''),
@@ -445,14 +450,15 @@ begin
     perform devart_private.check_sandbox_quota(v_sandbox.agent_id);
     insert into devart.agent_sandboxes as s (
         agent_id, task_id, image, resources, egress, runtime_class, ttl_seconds, expires_at,
-        idle_seconds, runner, enforced, requested_by, is_opened_by_people, approval_id, service_id
+        idle_seconds, runner, enforced, requested_by, is_opened_by_people, approval_id, service_id,
+        project_id
     ) values (
         v_sandbox.agent_id, v_sandbox.task_id, v_sandbox.image, v_sandbox.resources,
         v_sandbox.egress, v_sandbox.runtime_class, request_sandbox.ttl_seconds,
         clock_timestamp() + make_interval(secs => request_sandbox.ttl_seconds),
         devart_private.setting_number('sandbox_idle_seconds')::int, v_runner.runner,
         v_runner.enforced, devart.my_id(), v_sandbox.is_opened_by_people, v_sandbox.approval_id,
-        devart_private.service_of_sandboxes()
+        devart_private.service_of_sandboxes(), v_sandbox.project_id
     )
     returning s.* into v_sandbox;
     if v_task.id is not null then
@@ -505,10 +511,11 @@ create or replace function devart_private.note_management(
 )
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart.audit_log (actor, action, table_name, row_id, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
     select devart_private.actor(), p_action, 'agent_sandboxes', p_sandbox.id::text,
         coalesce(p_detail, jsonb_build_object(
             'agent_id', p_sandbox.agent_id, 'image', p_sandbox.image, 'egress', p_sandbox.egress,
-            'expires_at', p_sandbox.expires_at, 'reason', p_sandbox.reason))
+            'expires_at', p_sandbox.expires_at, 'reason', p_sandbox.reason)),
+        p_sandbox.project_id
     where devart.my_agent_id() is null
 $$;

@@ -54,7 +54,14 @@ create or replace function devart_private.hold_for_sandbox(p_sandbox devart.agen
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_answer jsonb := devart_private.reserve_for_agent(
+    v_answer jsonb;
+begin
+    if not devart_private.service_usable(p_sandbox.service_id, p_sandbox.project_id) then
+        return jsonb_build_object(
+            'admitted', false, 'code', 'disabled',
+            'reason', 'the service that pays for sandboxes is not shared with this project');
+    end if;
+    v_answer := devart_private.reserve_for_agent(
         p_sandbox.service_id,
         devart_private.usage_of_sandbox(p_sandbox, greatest(1, least(
             devart_private.sandbox_portion(),
@@ -64,7 +71,6 @@ declare
         p_sandbox.agent_id, p_sandbox.task_id,
         -- One that is long in coming is looked after before, too.
         make_interval(secs => 3 * devart_private.sandbox_portion()));
-begin
     -- Nobody gives it back while the sandbox runs (pg_devart/src/money/hold.rs).
     update devart.holds h set for_sandbox = true
     where h.id = (v_answer ->> 'hold_id')::uuid;
@@ -206,7 +212,7 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert(p_kind, s.id::text, jsonb_build_object(
         'sandbox_id', s.id, 'agent_id', s.agent_id, 'agent', a.name, 'task_id', s.task_id,
-        'image', s.image, 'reason', s.reason))
+        'image', s.image, 'reason', s.reason), s.project_id)
     from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
     where s.id = p_id
 $$;

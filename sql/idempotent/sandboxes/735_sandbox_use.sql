@@ -11,7 +11,8 @@ begin
     if v_me is null then
         perform devart_private.require_supervisor('agents');
     end if;
-    select s.* into v_sandbox from devart.agent_sandboxes s where s.id = p_id for no key update;
+    select s.* into v_sandbox from devart.agent_sandboxes s
+    where s.id = p_id and devart_private.in_project(s.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'sandbox_id', format('No sandbox has the id %s.', p_id), 'P0002');
@@ -186,16 +187,17 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_me uuid := devart.my_agent_id();
 begin
     perform devart_private.check_max_rows(find_sandboxes.max_rows);
-    if v_me is null and not devart_private.sees_all() then
+    if v_me is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
     if find_sandboxes.status is not null and find_sandboxes.task_id is null then
         return query
         select s.id from devart.agent_sandboxes s
-        where (v_me is null or s.agent_id = v_me)
+        where s.project_id = v_project_id and (v_me is null or s.agent_id = v_me)
           and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
           -- A range, and both in the order: by the id alone Postgres would go through all.
           and s.status >= find_sandboxes.status
@@ -208,7 +210,7 @@ begin
     end if;
     return query
     select s.id from devart.agent_sandboxes s
-    where (v_me is null or s.agent_id = v_me)
+    where s.project_id = v_project_id and (v_me is null or s.agent_id = v_me)
       and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
       and (find_sandboxes.task_id is null or s.task_id = find_sandboxes.task_id)
       and (find_sandboxes.status is null or s.status = find_sandboxes.status)

@@ -67,7 +67,8 @@ begin
         return null;
     end if;
     select s.id into v_service_id from devart.service_registry s
-    where case v_field when 'service' then s.name = v_named else s.id::text = lower(v_named) end;
+    where case v_field when 'service' then s.name = v_named else s.id::text = lower(v_named) end
+      and devart_private.service_usable(s.id, (select devart.current_project()));
     if not found then
         perform devart_private.refuse_argument(
             format('templates.%s.%s', p_template ->> 'key', v_field),
@@ -128,12 +129,14 @@ create or replace function devart.create_workflow(definition jsonb)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_templates jsonb;
     v_name text;
     v_version int;
     v_workflow devart.workflows;
 begin
     perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_active_project(v_project_id);
     if create_workflow.definition is null then
         perform devart_private.refuse_argument('definition', 'must be given');
     end if;
@@ -142,9 +145,11 @@ begin
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
     -- Two that are created at once do not get the same number.
-    perform devart_private.take_lock(hashtextextended('devart workflow ' || v_name, 0));
+    perform devart_private.take_lock(
+        hashtextextended('devart workflow ' || v_project_id || v_name, 0));
     select w.* into v_workflow from devart.workflows w
-    where w.name = v_name and (v_version is null or w.version = v_version)
+    where w.project_id = v_project_id and w.name = v_name
+      and (v_version is null or w.version = v_version)
     order by w.version desc limit 1;
     if v_workflow.definition - 'version' = create_workflow.definition - 'version' then
         return v_workflow;
@@ -175,7 +180,7 @@ declare
 begin
     perform devart_private.require_supervisor('tasks');
     update devart.workflows w set is_active = coalesce(set_workflow_activation.active, true)
-    where w.id = set_workflow_activation.workflow_id
+    where w.id = set_workflow_activation.workflow_id and devart_private.in_project(w.project_id)
     returning w.* into v_workflow;
     if not found then
         perform devart_private.refuse_argument(

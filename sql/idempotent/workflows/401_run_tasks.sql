@@ -117,10 +117,10 @@ declare
 begin
     insert into devart.tasks as t (
         title, status, last_error, finished_at, workflow_run_id, template_id, created_by, trust,
-        repository)
+        repository, project_id)
     values (
         p_template.key, p_status, left(p_reason, 10000), now(), p_run.id, p_template.id,
-        coalesce(p_run.started_by, p_run.id), p_run.trust, p_run.repository)
+        coalesce(p_run.started_by, p_run.id), p_run.trust, p_run.repository, p_run.project_id)
     returning t.id into v_task_id;
     update devart.run_nodes n
     set tasks_of = p_run.id, first_task_id = v_task_id, last_task_id = v_task_id
@@ -191,7 +191,7 @@ begin
         insert into devart.tasks as t (
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
-            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository)
+            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository, project_id)
         select
             p.title, p.description, p.payload, p.item_index,
             -- Until one of those before it ends (release_next).
@@ -202,7 +202,7 @@ begin
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
             p_run.id, p_template.id,
             -- Not the agent that ends the task before it, whose matter this is not.
-            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )

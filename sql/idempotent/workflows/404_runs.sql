@@ -64,13 +64,14 @@ begin
     if p_idempotency_key is not null then
         perform devart_private.check_length('idempotency_key', p_idempotency_key, 200);
         select r.* into v_run from devart.workflow_runs r
-        where r.idempotency_key = p_idempotency_key
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
           and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
     if v_run.id is null then
         perform devart_private.require_same_by_now(
             'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
+        perform devart_private.require_active_project(v_workflow.project_id);
         if not v_workflow.is_active then
             perform devart_private.refuse_argument(
                 'workflow_id',
@@ -79,15 +80,16 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority)
+            forked_from, schedule_id, trust, repository, priority, project_id)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
-            (p_as ->> 'priority')::devart.task_priority)
+            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id)
         on conflict (
-            coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key
+            coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
+            project_id
         ) where idempotency_key is not null do nothing
         returning r.* into v_run;
         if found then
@@ -98,7 +100,7 @@ begin
             return;
         end if;
         select r.* into v_run from devart.workflow_runs r
-        where r.idempotency_key = p_idempotency_key
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
           and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
@@ -135,6 +137,14 @@ declare
     v_started record;
 begin
     perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflows w
+        where w.id = trigger_workflow.workflow_id and devart_private.in_project(w.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'workflow_id', format('No workflow has the id %s.', trigger_workflow.workflow_id),
+            'P0002');
+    end if;
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
         trigger_workflow.idempotency_key, devart.my_id());
@@ -162,6 +172,22 @@ begin
 end
 $$;
 
+-- Refuses a caller who may not manage this run, before anything is locked. Errors: P0002, 42501.
+create or replace function devart_private.require_run_manager(p_run_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflow_runs r
+        where r.id = p_run_id and devart_private.in_project(r.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
+    end if;
+end
+$$;
+
 -- The run, locked, for who manages tasks, if it is in one of the states. p_verb: what is to be done
 -- to it. Errors: P0002, 55000, 42501.
 create or replace function devart_private.run_in_state(
@@ -172,7 +198,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(p_run_id);
     select r.* into v_run from devart.workflow_runs r where r.id = p_run_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
@@ -195,7 +221,7 @@ declare
     v_run devart.workflow_runs;
 begin
     perform devart_private.check_length('reason', cancel_run.reason, 10000);
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(cancel_run.run_id);
     perform devart_private.end_if_due(cancel_run.run_id);
     perform devart_private.run_in_state(cancel_run.run_id, '{RUNNING,PAUSED}', 'cancelled');
     perform devart_private.end_run(
@@ -241,16 +267,21 @@ create or replace function devart.find_runs(
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_before bytea := devart_private.place_before(find_runs.before);
 begin
     perform devart_private.check_max_rows(find_runs.max_rows);
-    if devart_private.is_api_caller() and devart.get_my_role() is null then
+    if find_runs.workflow_id is not null then
+        v_project_id := w.project_id from devart.workflows w where w.id = find_runs.workflow_id;
+    end if;
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     if find_runs.status is not null and find_runs.workflow_id is null then
         return query
         select r.id from devart.workflow_runs r
-        where r.status = find_runs.status and uuid_send(r.id) < v_before
+        where r.project_id = v_project_id
+          and r.status = find_runs.status and uuid_send(r.id) < v_before
         order by uuid_send(r.id) desc limit find_runs.max_rows;
     elsif find_runs.status is not null then
         return query
@@ -261,7 +292,8 @@ begin
     else
         return query
         select r.id from devart.workflow_runs r
-        where (find_runs.workflow_id is null or r.workflow_id = find_runs.workflow_id)
+        where (find_runs.workflow_id is null and r.project_id = v_project_id
+               or r.workflow_id = find_runs.workflow_id)
           and (find_runs.before is null or r.id < find_runs.before)
         order by r.id desc limit find_runs.max_rows;
     end if;

@@ -63,12 +63,9 @@ create or replace function devart.run_cost(run_id uuid)
 returns numeric language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
-        return null;
-    end if;
     return (
         select devart_private.cost_of_run(r) from devart.workflow_runs r
-        where r.id = run_cost.run_id);
+        where r.id = run_cost.run_id and devart_private.sees_project(r.project_id));
 end
 $$;
 

@@ -92,9 +92,8 @@ begin
     if next_starts.n is null or next_starts.n not between 1 and 100 then
         perform devart_private.refuse_argument('n', 'must be 1 to 100');
     end if;
-    if not devart_private.is_api_caller() or devart.get_my_role() is not null then
-        select s.* into v_schedule from devart.schedules s where s.id = next_starts.schedule_id;
-    end if;
+    select s.* into v_schedule from devart.schedules s
+    where s.id = next_starts.schedule_id and devart_private.sees_project(s.project_id);
     if v_schedule.id is null then
         perform devart_private.refuse_argument(
             'schedule_id', format('No schedule has the id %s.', next_starts.schedule_id), 'P0002');
@@ -123,7 +122,7 @@ begin
         perform devart_private.refuse_argument('cron', 'must be given');
     elsif preview_starts.time_zone is null then
         perform devart_private.refuse_argument('time_zone', 'must be given');
-    elsif not devart_private.sees_all() then
+    elsif not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     perform devart_private.check_time_zone(preview_starts.time_zone);
@@ -176,13 +175,14 @@ begin
     if new.is_active then
         perform devart_private.fill_variables(w.variables_schema, new.variables)
         from devart.workflows w
-        where w.id = devart_private.newest_workflow(new.workflow);
+        where w.id = devart_private.newest_workflow(new.workflow, new.project_id);
         if not found then
             perform devart_private.refuse_argument(
                 'workflow',
                 format('does not exist or is not active: %s', left(new.workflow, 200)));
         end if;
         if tg_op = 'INSERT' or not old.is_active then
+            perform devart_private.require_active_project(new.project_id);
             new.active_since := now();
             new.reason := null;
         end if;
@@ -218,10 +218,12 @@ create or replace trigger schedules_after_edit
     execute function devart_private.schedules_after_edit();
 
 -- The newest active version of a workflow.
-create or replace function devart_private.newest_workflow(p_name text)
+drop function if exists devart_private.newest_workflow(text);
+create or replace function devart_private.newest_workflow(p_name text, p_project_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.id from devart.workflows w where w.name = p_name and w.is_active
+    select w.id from devart.workflows w
+    where w.project_id = p_project_id and w.name = p_name and w.is_active
     order by w.version desc limit 1
 $$;
 
@@ -272,7 +274,8 @@ begin
         'name', 'workflow', 'cron', 'time_zone', 'variables', 'overlap', 'catch_up_seconds',
         'jitter_seconds', 'pause_after_failures', 'is_active']);
     select s.* into v_schedule from devart.schedules s
-    where s.id = update_schedule.schedule_id for no key update;
+    where s.id = update_schedule.schedule_id and devart_private.in_project(s.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'schedule_id',
@@ -297,7 +300,8 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor('tasks');
-    delete from devart.schedules s where s.id = delete_schedule.schedule_id;
+    delete from devart.schedules s
+    where s.id = delete_schedule.schedule_id and devart_private.in_project(s.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'schedule_id',
@@ -341,7 +345,8 @@ begin
     where s.id = p_schedule.id;
     perform devart_private.alert('schedule_paused', 'schedule ' || p_schedule.id,
         jsonb_build_object(
-            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason));
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason),
+            p_schedule.project_id);
     return v_reason;
 end
 $$;
@@ -378,6 +383,10 @@ declare
     v_started record;
 begin
     has_failed := false;
+    if devart_private.is_archived(p_schedule.project_id) then
+        reason := 'its project is archived';
+        return;
+    end if;
     -- maintain() is always somewhat late itself.
     if p_schedule.due_at
         < now() - make_interval(secs => p_schedule.catch_up_seconds) - interval '1 minute' then
@@ -397,7 +406,8 @@ begin
     perform devart_private.end_run(u, 'CANCELLED', 'its schedule has started the next run')
     from unnest(v_open) u;
     select * into v_started from devart_private.start_run(
-        devart_private.newest_workflow(p_schedule.workflow), p_schedule.variables, null,
+        devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
+        p_schedule.variables, null,
         p_schedule.created_by, jsonb_build_object('schedule_id', p_schedule.id));
     -- Whoever made the version that runs wishes it as much as who made the schedule.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
@@ -483,11 +493,12 @@ $$;
 
 -- Whether nobody has the version locked that a schedule would start: who changes it, or is about to
 -- commit its first run (note_first_run). Periodic work waits for nobody.
-create or replace function devart_private.is_free_to_start(p_workflow text)
+drop function if exists devart_private.is_free_to_start(text);
+create or replace function devart_private.is_free_to_start(p_workflow text, p_project_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_workflow_id uuid := devart_private.newest_workflow(p_workflow);
+    v_workflow_id uuid := devart_private.newest_workflow(p_workflow, p_project_id);
 begin
     perform w.id from devart.workflows w where w.id = v_workflow_id for no key update skip locked;
     return found or v_workflow_id is null;
@@ -502,7 +513,7 @@ begin
         select s.id from devart.schedules s
         where s.is_active and s.due_at <= now()
           and s.id <> all ((select devart_private.put_off('start_schedules'))::uuid[])
-          and devart_private.is_free_to_start(s.workflow)
+          and devart_private.is_free_to_start(s.workflow, s.project_id)
         order by s.due_at limit p_limit
         for no key update skip locked));
 end

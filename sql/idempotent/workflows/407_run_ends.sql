@@ -42,7 +42,7 @@ create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
-        'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)))
+        'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)), r.project_id)
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
     where r.id = p_run_id and not exists (
         select from (

@@ -283,7 +283,9 @@ declare
     v_until timestamptz := devart_private.leaves_off_at();
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(retry_run.run_id);
+    perform devart_private.require_active_project(r.project_id)
+    from devart.workflow_runs r where r.id = retry_run.run_id;
     -- First of all: maintain(), which may be cancelling what is left of the run, waits for nobody.
     delete from devart_private.ended_work w
     where w.run_id = retry_run.run_id and w.template_id = '00000000-0000-0000-0000-000000000000'

@@ -22,7 +22,7 @@ declare
     v_started record;
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(fork_run.run_id);
     perform devart_private.hold_results(fork_run.run_id);
     v_from := devart_private.run_in_state(
         fork_run.run_id, enum_range(null::devart.run_status), 'forked');

@@ -49,6 +49,7 @@ set max_parallel_workers_per_gather = 0 as $$
             select unnest(p_run.pauses)
             union all
             select s.during from devart_private.past_stops s where upper(s.during) > p_run.began_at
+              and (s.project_id is null or s.project_id = p_run.project_id)
         ) o
     ) u
 $$;
@@ -91,7 +92,8 @@ begin
     return devart_private.do_rows('time_out_runs', array(
         select r.id from devart.workflow_runs r
         where r.timeout_at <= now() and r.status = 'RUNNING'
-          and not exists (select from devart.stops s where s.scope = 'all')
+          and not exists (
+              select from devart_private.stops_in(r.project_id) s where s.scope = 'all')
           and r.id <> all ((select devart_private.put_off('time_out_runs'))::uuid[])
         order by r.timeout_at limit p_limit
         for no key update skip locked));
