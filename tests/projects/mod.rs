@@ -1,11 +1,18 @@
 //! Projects: several teams in one installation.
 
+mod approvals;
 mod cli;
 mod gateway;
+mod github;
 mod http;
 mod http_sweep;
+mod knowledge;
+mod marketplace;
 mod members;
 mod money;
+mod sandboxes;
 mod stops;
 mod sweep;
 mod tasks;
+mod two_teams;
+mod workflows;

@@ -15,9 +15,6 @@
 -- and, if it is not (only) the matter of those whose task it is (devart_private.involved_in_task):
 --   approval_involved_<subject>(devart.approvals) returns table (id uuid, acted_at timestamptz)
 --     people, scripts and agents whose own matter it is, and when they made it that last
--- and, if only some of the project's approvers may decide it:
---   approval_objection_<subject>(devart.approvals, uuid, text) returns text
---     why this user may not cast this vote, or null
 -- A subject without a file of its own is an exact action that an agent asks for
 -- (432_approval_action.sql).
 --

@@ -110,24 +110,6 @@ set search_path = pg_catalog, pg_temp as $$
         where p_approval.eligible_people is null or h.id = any (p_approval.eligible_people))
 $$;
 
--- The subject's own reason to refuse this user's vote, or null.
-create or replace function devart_private.objection_of_subject(
-    p_approval devart.approvals, p_person uuid, p_decision text
-)
-returns text language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_handler regproc := devart_private.approval_handler('objection', p_approval.subject);
-    v_objection text;
-begin
-    if v_handler is not null then
-        execute format('select %s($1, $2, $3)', v_handler)
-        into v_objection using p_approval, p_person, p_decision;
-    end if;
-    return v_objection;
-end
-$$;
-
 -- Why this person may not give such a vote; null when they may. Whoever asked may always withdraw.
 create or replace function devart_private.objection_to_vote(
     p_approval devart.approvals, p_person uuid, p_decision text
@@ -140,7 +122,6 @@ set search_path = pg_catalog, pg_temp as $$
             then 'nobody may approve their own request'
         when not devart_private.is_asked(p_approval, p_person)
             then 'this request is assigned to other approvers'
-        else devart_private.objection_of_subject(p_approval, p_person, p_decision)
     end
     from (
         select coalesce(p_person = any (devart_private.approval_interested(p_approval)), false)

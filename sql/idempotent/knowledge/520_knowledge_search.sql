@@ -227,7 +227,8 @@ begin
         select m from devart_private.knowledge_models() m, devart_private.embedder s
         where (s.models is null or m = any (s.models))
           and (m = any (s.free_models) or s.paused_until <= now()
-               and v_project_id not in (select devart_private.embedding_paused_in())) and not exists (
+               and v_project_id not in (select devart_private.embedding_paused_in()))
+          and not exists (
             select from devart_private.embeddings e
             where e.input_sha256 = v_digest and e.model = m
               -- Or it was refused.

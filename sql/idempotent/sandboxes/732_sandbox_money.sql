@@ -59,7 +59,8 @@ begin
     if not devart_private.service_usable(p_sandbox.service_id, p_sandbox.project_id) then
         return jsonb_build_object(
             'admitted', false, 'code', 'disabled',
-            'reason', 'the service that pays for sandboxes is not shared with this project');
+            'reason', 'the service that pays for sandboxes is not shared with this project '
+                '(see devart budget share)');
     end if;
     v_answer := devart_private.reserve_for_agent(
         p_sandbox.service_id,

@@ -191,7 +191,8 @@ begin
         insert into devart.tasks as t (
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
-            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository, project_id)
+            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository,
+            project_id)
         select
             p.title, p.description, p.payload, p.item_index,
             -- Until one of those before it ends (release_next).

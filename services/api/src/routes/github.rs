@@ -77,7 +77,8 @@ async fn rules(
 
 /// Set a rule for repositories
 ///
-/// Admins only. Replaces any rule for the same repositories and event.
+/// Admins of the installation only. The rule creates work in the current project, and replaces that
+/// project's rule for the same repositories and event.
 #[utoipa::path(
     post, path = "/api/github/rules", tag = "github", request_body = NewGithubRule,
     responses((status = 201, body = GithubRule), Problems),
@@ -90,7 +91,7 @@ async fn set_rule(change: Change<NewGithubRule>) -> ApiResult<Response> {
 
 /// Delete a rule for repositories
 ///
-/// Admins only. Tasks and runs that it started continue.
+/// Admins of the installation only. Tasks and runs that it started continue.
 #[utoipa::path(
     delete, path = "/api/github/rules/{id}", tag = "github", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),
