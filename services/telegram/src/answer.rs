@@ -1,14 +1,14 @@
 //! What somebody is answered who wanted something of the bot.
 
+use devart_messages::alert::StopScope;
+use devart_messages::text::{Text, one_line};
+use devart_messages::wording::minute;
 use serde::Deserialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::alert::StopScope;
 use crate::message::{Button, Message};
-use crate::text::{Text, one_line};
 use crate::usage;
-use crate::wording::minute;
 
 /// What is listed of each kind; the rest is counted.
 const MOST_LISTED: usize = 8;
@@ -29,6 +29,9 @@ pub enum Answer {
     /// Whether the code was one.
     Link(bool),
     Unlink {},
+    Project {
+        name: String,
+    },
     Help(Topic),
     /// The bridge gave it up (`updates::intake`).
     Failed {},
@@ -141,6 +144,7 @@ impl Answer {
                 "invalid or expired code. A code works once, for ten minutes; request a new one",
             ),
             Self::Unlink {} => text.plain("not linked any more"),
+            Self::Project { name } => text.plain("your commands apply to the project ").bold(name),
             Self::Help(topic) => text.plain(usage::of(topic.about.as_deref())),
             Self::Failed {} => text.plain("❌ that did not work; try again"),
             Self::Refused(refusal) => text

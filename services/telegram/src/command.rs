@@ -36,6 +36,7 @@ pub fn read(text: &str) -> Command {
         },
         ("status", _) => ("status", json!({})),
         ("inbox", _) => ("inbox", json!({})),
+        ("project", name) => ("project", json!({"name": name})),
         ("unlink", _) => ("unlink", json!({})),
         _ => help(None),
     }

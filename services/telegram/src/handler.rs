@@ -5,6 +5,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
+use devart_messages::alert::Alert;
+use devart_messages::text::Text;
+use devart_messages::wording;
 use futures::future::join_all;
 use uuid::Uuid;
 
@@ -13,7 +16,7 @@ use crate::chats::Chats;
 use crate::message::{Message, Place};
 use crate::notification::Notification;
 use crate::people::{People, Shown};
-use crate::wording;
+use crate::question::InTelegram;
 
 /// Alerts of which some chat has to be told again. More than can be under way at a time.
 const MOST_REMEMBERED: usize = 100_000;
@@ -82,9 +85,17 @@ impl OutboxHandler for Alerts {
     }
 }
 
+fn alert_text(alert: &Alert) -> Text {
+    let text = wording::of(alert);
+    match alert {
+        Alert::Reminder(_) => text.plain("\nsend me /inbox in private to see and decide"),
+        _ => text,
+    }
+}
+
 fn log(id: i64, news: &Notification) {
     match news {
-        Notification::Alert(alert) => {
+        Notification::Alert(alert) | Notification::MemberAlert { alert, .. } => {
             let line = wording::of(alert).to_string().replace('\n', "; ");
             tracing::info!(id, "alert {id}, not sent to any chat: {line}");
         }
@@ -102,8 +113,17 @@ impl Way {
     async fn deliver(&self, id: i64, news: Notification) -> Result<(), HandlerError> {
         match news {
             Notification::Alert(alert) => {
-                let message = Message::text(wording::of(&alert).markdown());
+                let message = Message::text(alert_text(&alert).markdown());
                 self.tell_all(id, &ForAll::Message(message)).await
+            }
+            Notification::MemberAlert {
+                chat,
+                project,
+                alert,
+            } => {
+                let text = alert_text(&alert).plain("\nproject ").bold(&project);
+                let message = Message::text(text.markdown());
+                to_a_person(self.chats.get(&chat).show(message).await.map(drop))
             }
             Notification::Question {
                 approval_id,

@@ -11,7 +11,6 @@
 //! of each other, so N replicas may write N messages a second; then Telegram answers 429, and they
 //! wait as long as it says. One replica is enough: a second one only shortens an outage.
 
-mod alert;
 mod answer;
 mod bot;
 mod chat;
@@ -25,10 +24,8 @@ mod notification;
 mod people;
 mod question;
 mod rate_limit;
-mod text;
 mod updates;
 mod usage;
-mod wording;
 
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! What a row of the outbox has for Telegram.
 
+use devart_messages::alert::Alert;
 use serde::{Deserialize, Deserializer, de};
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::alert::Alert;
 use crate::answer::Answer;
 
 /// The payload of topic `telegram.alert`.
@@ -12,6 +12,12 @@ use crate::answer::Answer;
 pub enum Notification {
     /// For every chat that gets alerts.
     Alert(Alert),
+    /// An alert of a project other than `default`, for the private chat of one member.
+    MemberAlert {
+        chat: String,
+        project: String,
+        alert: Alert,
+    },
     /// People are asked: in every such chat, or in one where somebody wants to see it.
     Question {
         approval_id: Uuid,
@@ -35,6 +41,13 @@ struct ForChat {
     chat: String,
 }
 
+#[derive(Deserialize)]
+struct ForMember {
+    chat: String,
+    project: String,
+    alert: Alert,
+}
+
 /// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
 impl<'de> Deserialize<'de> for Notification {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -45,6 +58,17 @@ impl<'de> Deserialize<'de> for Notification {
                 .map(|About { approval_id, chat }| Self::Question { approval_id, chat }),
             Some("question_changed") => serde_json::from_value(payload)
                 .map(|About { approval_id, .. }| Self::QuestionChanged { approval_id }),
+            Some("member_alert") => serde_json::from_value(payload).map(
+                |ForMember {
+                     chat,
+                     project,
+                     alert,
+                 }| Self::MemberAlert {
+                    chat,
+                    project,
+                    alert,
+                },
+            ),
             Some("answer") => answer(payload),
             _ => serde_json::from_value(payload).map(Self::Alert),
         }

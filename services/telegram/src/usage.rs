@@ -6,7 +6,7 @@ pub const HOW_TO_LINK: &str = "Your Telegram account is not linked. Get a code \
      and send me /link CODE in private";
 
 /// Commands, and what comes behind them.
-const COMMANDS: [(&str, &str, &str); 8] = [
+const COMMANDS: [(&str, &str, &str); 9] = [
     ("status", "", "show stops, pauses and unavailable services"),
     ("stop", " REASON", "stop all new work"),
     ("resume", "", "resume everything"),
@@ -17,6 +17,11 @@ const COMMANDS: [(&str, &str, &str); 8] = [
     ),
     ("resume", " agent|service|run|task ID", "resume it"),
     ("inbox", "", "list pending approvals"),
+    (
+        "project",
+        " [NAME]",
+        "show or choose the project of these commands",
+    ),
     ("link", " CODE", "link your devart account"),
     ("unlink", "", "unlink your account"),
 ];

@@ -29,6 +29,9 @@ pub fn of(alert: &Alert) -> Text {
         Alert::Outliers(outliers) => of_outliers(outliers),
         Alert::Sandbox(sandbox) => of_sandbox(sandbox),
         Alert::Runner(runner) => of_silent_runner(runner),
+        Alert::Message(message) => Text::default()
+            .plain("⚠️ ")
+            .excerpt(message, LONGEST_REASON),
         Alert::Provider(failing) => Text::default()
             .plain("⚠️ The provider ")
             .bold(&failing.provider)
@@ -80,11 +83,10 @@ fn of_reminder(reminder: &Reminder) -> Text {
         "⏰ {count} since {} UTC: ",
         minute(reminder.oldest_at)
     ));
-    let text = match &reminder.title {
+    match &reminder.title {
         Some(title) => titled(text, title, reminder.is_from_outside),
         None => text.plain(reminder.subject.as_str()),
-    };
-    text.plain("\nsend me /inbox in private to see and decide")
+    }
 }
 
 /// Which agents are missed.
@@ -255,9 +257,13 @@ fn subject(alert: &BudgetAlert, sign: &str) -> Text {
     match (&alert.service, alert.scope) {
         (Some(name), Scope::Service) => text.bold(name),
         (_, Scope::Total) => text.bold("The installation"),
-        (_, scope) => text
-            .plain(format!("The {} ", scope.name()))
-            .code(&alert.scope_id.to_string()),
+        (_, scope) => {
+            let text = text.plain(format!("The {} ", scope.name()));
+            match &alert.name {
+                Some(name) => text.bold(name),
+                None => text.code(&alert.scope_id.to_string()),
+            }
+        }
     }
 }
 
@@ -309,7 +315,9 @@ mod tests {
 
     use super::*;
     use crate::alert::examples::{agent, service};
-    use crate::chat::LONGEST_MESSAGE;
+
+    /// Telegram's limit, the lowest of all destinations.
+    const LONGEST_MESSAGE: usize = 4096;
 
     #[test]
     fn a_threshold_says_who_how_much_of_what_and_when() {
@@ -457,17 +465,19 @@ mod tests {
             of(&serde_json::from_value(payload).expect("an alert")).to_string()
         };
         let one = reminder(1, Some("risky"));
-        let start = "⏰ 1 approval pending since 2026-01-01 00:00 UTC: risky\n";
-        assert!(one.starts_with(start), "{one}");
+        assert_eq!(
+            one,
+            "⏰ 1 approval pending since 2026-01-01 00:00 UTC: risky"
+        );
         let outside = json!({
             "kind": "approvals_waiting", "waiting": 1, "subject": "task", "title": "risky",
             "oldest_at": "2026-01-01T00:00:00+00:00", "is_from_outside": true,
         });
         let outside = of(&serde_json::from_value(outside).expect("an alert")).to_string();
-        assert!(outside.contains(": risky (untrusted input)\n"), "{outside}");
+        assert!(outside.ends_with(": risky (untrusted input)"), "{outside}");
         let many = reminder(7, None);
         assert!(many.starts_with("⏰ 7 approvals pending since "), "{many}");
-        assert!(many.contains(": publish\n"), "{many}");
+        assert!(many.ends_with(": publish"), "{many}");
     }
 
     #[test]

@@ -22,6 +22,8 @@ pub enum Alert {
     Runner(SilentRunner),
     Unpriced(UnpricedUsage),
     Provider(FailingProvider),
+    /// Any other kind that brings its own sentence, in the member `message`.
+    Message(String),
 }
 
 /// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
@@ -43,7 +45,13 @@ impl<'de> Deserialize<'de> for Alert {
             Some("sandbox_runner_silent") => serde_json::from_value(payload).map(Self::Runner),
             Some("provider_failing") => serde_json::from_value(payload).map(Self::Provider),
             Some("usage_unpriced") => serde_json::from_value(payload).map(Self::Unpriced),
-            _ => serde_json::from_value(payload).map(Self::Budget),
+            Some("budget_threshold" | "service_suspended") => {
+                serde_json::from_value(payload).map(Self::Budget)
+            }
+            _ => match payload["message"].as_str() {
+                Some(message) => Ok(Self::Message(message.to_owned())),
+                None => serde_json::from_value(payload).map(Self::Budget),
+            },
         }
         .map_err(de::Error::custom)
     }
@@ -218,6 +226,8 @@ pub struct BudgetAlert {
     pub scope_id: Uuid,
     /// The service's name; none for another scope.
     pub service: Option<String>,
+    /// The name of the project, key or user.
+    pub name: Option<String>,
     /// The highest threshold that was reached and not reported yet, if there was one.
     pub threshold_percent: Option<i32>,
     /// Spent in the window.
@@ -256,6 +266,8 @@ pub enum Scope {
     Task,
     Run,
     User,
+    Key,
+    Project,
     Total,
 }
 
@@ -268,6 +280,8 @@ impl Scope {
             Self::Task => "task",
             Self::Run => "run",
             Self::User => "user",
+            Self::Key => "key",
+            Self::Project => "project",
             Self::Total => "total",
         }
     }

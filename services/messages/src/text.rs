@@ -17,13 +17,14 @@ const LONGEST_PIECE: usize = 200;
 
 /// A text of pieces.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Text(Vec<Piece>);
+pub struct Text(pub(crate) Vec<Piece>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Piece {
+pub(crate) enum Piece {
     Plain(String),
     Bold(String),
     Code(String),
+    Quote(String),
 }
 
 impl Text {
@@ -35,11 +36,13 @@ impl Text {
 
     /// Adds what somebody wrote, with its lines, up to so many characters.
     pub fn excerpt(mut self, words: &str, most: usize) -> Self {
-        let lines = words.chars().map(|it| match it {
-            '\n' => it,
-            _ => visible(it),
-        });
-        self.0.push(Piece::Plain(cut(lines, most)));
+        self.0.push(Piece::Plain(lines(words, most)));
+        self
+    }
+
+    /// Adds an excerpt that an approver must see exactly. Slack shows it in a block of its own.
+    pub fn quote(mut self, words: &str, most: usize) -> Self {
+        self.0.push(Piece::Quote(lines(words, most)));
         self
     }
 
@@ -64,7 +67,7 @@ impl Text {
 impl Piece {
     fn markdown(&self) -> String {
         match self {
-            Self::Plain(words) => escape(words, RESERVED),
+            Self::Plain(words) | Self::Quote(words) => escape(words, RESERVED),
             // Two marks with nothing between them would mean something else.
             Self::Bold(words) | Self::Code(words) if words.is_empty() => String::new(),
             Self::Bold(words) => format!("*{}*", escape(words, RESERVED)),
@@ -77,7 +80,10 @@ impl Piece {
 impl fmt::Display for Text {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         for piece in &self.0 {
-            let (Piece::Plain(words) | Piece::Bold(words) | Piece::Code(words)) = piece;
+            let (Piece::Plain(words)
+            | Piece::Bold(words)
+            | Piece::Code(words)
+            | Piece::Quote(words)) = piece;
             formatter.write_str(words)?;
         }
         Ok(())
@@ -94,6 +100,14 @@ fn escape(words: &str, reserved: &str) -> String {
         escaped.push(character);
     }
     escaped
+}
+
+fn lines(words: &str, most: usize) -> String {
+    let characters = words.chars().map(|it| match it {
+        '\n' => it,
+        _ => visible(it),
+    });
+    cut(characters, most)
 }
 
 fn tame(words: &str) -> String {

@@ -1,0 +1,183 @@
+//! An approval as people are asked about it, and as they see what became of it.
+
+use devart_core::status::ApprovalStatus as Status;
+use rust_decimal::Decimal;
+use serde::Deserialize;
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use crate::text::Text;
+use crate::wording::{minute, usd};
+
+/// What is shown of a description, a payload or a reason, in characters. The database knows it, and
+/// says whether that is all (`is_whole`).
+const LONGEST_EXCERPT: usize = 400;
+
+/// Of an action that is still to be decided: all that the database gives.
+const LONGEST_ACTION: usize = 1000;
+
+/// Of notes, summaries and capabilities, and of all once it is decided.
+const SHORT_EXCERPT: usize = 200;
+
+/// What the database says of an approval (sql/idempotent/approvals/445_approval_summaries.sql).
+#[derive(Debug, Clone, Deserialize)]
+pub struct Question {
+    /// What the buttons say.
+    pub question_id: Uuid,
+    pub subject: String,
+    pub subject_id: Uuid,
+    pub status: Status,
+    /// Whether it still takes votes.
+    pub is_open: bool,
+    pub quorum: u32,
+    /// For yes.
+    pub votes: u32,
+    /// Who decided.
+    pub voters: Vec<Uuid>,
+    /// Their email addresses, which are shown instead of ids if they are given.
+    pub voter_names: Option<String>,
+    /// The project's name, unless it is `default`.
+    pub project: Option<String>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub expires_at: Option<OffsetDateTime>,
+    pub title: Option<String>,
+    /// Whether strangers may have written it.
+    #[serde(default)]
+    pub is_from_outside: bool,
+    pub description: Option<String>,
+    /// JSON, perhaps cut off.
+    pub payload: Option<String>,
+    /// Why money is needed.
+    pub reason: Option<String>,
+    /// What it costs, or what is missing.
+    pub usd: Option<Decimal>,
+    pub service: Option<String>,
+    /// What an agent must be able to do that may take the task.
+    pub capabilities: Option<String>,
+    /// What an agent says of its action.
+    pub summary: Option<String>,
+    /// The exact action that it wants to carry out.
+    pub action: Option<String>,
+    /// Whether a message shows all that is asked, as it is.
+    #[serde(default)]
+    pub is_whole: bool,
+    /// How it was decided, beyond the status.
+    pub decision: Option<String>,
+    /// What was said with that.
+    pub note: Option<String>,
+    /// Whether somebody approved their own request.
+    #[serde(default)]
+    pub is_own_request: bool,
+    /// Whether approvals behind this one are not shown here.
+    #[serde(default)]
+    pub has_more: bool,
+}
+
+impl Question {
+    /// What is asked, exactly, and how it stands.
+    pub fn describe(&self) -> Text {
+        let text = self.what(self.headline());
+        let text = match (&self.usd, &self.service) {
+            (Some(amount), Some(service)) => text
+                .plain("\n")
+                .code(&usd(*amount))
+                .plain(" USD of ")
+                .bold(service),
+            (Some(amount), None) => text.plain("\nit costs ").code(&usd(*amount)).plain(" USD"),
+            _ => text,
+        };
+        let text = self.standing(text.plain("\n"));
+        match &self.note {
+            Some(note) => text.plain(": ").excerpt(note, SHORT_EXCERPT),
+            None => text,
+        }
+    }
+
+    fn headline(&self) -> Text {
+        let (sign, words) = match self.subject.as_str() {
+            "task" => ("❓ ", "May this task run?"),
+            "budget" => ("💰 ", "Approve a budget increase for this task?"),
+            "allowance" => ("💰 ", "Raise this member's budget?"),
+            "grant" => ("🔁 ", "Approve such actions from now on?"),
+            "item" => ("📦 ", "Allow all users to install this?"),
+            _ => ("❓ ", "Approve this action?"),
+        };
+        let sign = match self.status {
+            Status::Pending => sign,
+            Status::Approved => "✅ ",
+            Status::Rejected => "❌ ",
+            Status::Expired => "⌛ ",
+        };
+        let text = Text::default().plain(sign).plain(words).plain("\n");
+        let text = match &self.project {
+            Some(project) => text.plain("project ").bold(project).plain("\n"),
+            None => text,
+        };
+        match self.is_from_outside {
+            true => text.plain("⚠️ untrusted input: read with care\n"),
+            false => text,
+        }
+    }
+
+    fn what(&self, text: Text) -> Text {
+        let text = match &self.title {
+            Some(title) => text.bold(title).plain("\ntask "),
+            None => text.plain(format!("{} ", self.subject)),
+        };
+        let text = text.code(&self.subject_id.to_string());
+        let (most, of_action) = match self.is_open {
+            true => (LONGEST_EXCERPT, LONGEST_ACTION),
+            false => (SHORT_EXCERPT, SHORT_EXCERPT),
+        };
+        let text = [
+            (&self.reason, most),
+            (&self.description, most),
+            (&self.payload, most),
+            (&self.summary, SHORT_EXCERPT),
+            (&self.action, of_action),
+        ]
+        .into_iter()
+        .filter_map(|(words, most)| Some((words.as_ref()?, most)))
+        .filter(|(words, _)| !words.trim().is_empty())
+        .fold(text, |text, (words, most)| {
+            text.plain("\n").quote(words, most)
+        });
+        match &self.capabilities {
+            Some(names) => text
+                .plain("\nfor agents with ")
+                .excerpt(names, SHORT_EXCERPT),
+            None => text,
+        }
+    }
+
+    fn standing(&self, text: Text) -> Text {
+        match self.status {
+            Status::Pending => {
+                let until = self.expires_at.map(minute);
+                let until = until.map_or(String::new(), |at| format!(", until {at} UTC"));
+                let (votes, quorum) = (self.votes, self.quorum);
+                text.plain(format!("{votes} of {quorum} votes{until}"))
+            }
+            Status::Approved if self.is_own_request => self.by_whom(text.plain("self-approved by")),
+            Status::Approved => self.by_whom(text.plain("approved by")),
+            Status::Rejected if self.decision.as_deref() == Some("revise") => {
+                self.by_whom(text.plain("sent back by"))
+            }
+            Status::Rejected => self.by_whom(text.plain("rejected by")),
+            Status::Expired => text.plain("closed: decided elsewhere, changed or expired"),
+        }
+    }
+
+    fn by_whom(&self, text: Text) -> Text {
+        if let Some(names) = &self.voter_names {
+            return text.plain(" ").excerpt(names, LONGEST_EXCERPT);
+        }
+        self.voters
+            .iter()
+            .take(20)
+            .fold(text, |text, voter| match voter.is_nil() {
+                true => text.plain(" an operator"),
+                false => text.plain(" ").code(&format!("user:{voter}")),
+            })
+    }
+}
