@@ -86,7 +86,7 @@ test("a billing user without a role sees costs and budgets only", async () => {
   const page = await visitor();
   await page.goto("/");
   await signIn(page, finance);
-  await page.waitForURL("**/costs/report");
+  await page.waitForURL("**/costs");
   await isLoaded(page);
   const links = page.getByRole("navigation").getByRole("link");
   assert.equal(await links.count(), 2);

@@ -50,7 +50,8 @@ set search_path = pg_catalog, pg_temp as $$
             where not (u.kind = 'pg_class'::regclass and u.id = v.oid)
               and not (u.kind = 'pg_proc'::regclass and u.id = any (array[
                   'devart.get_my_role()', 'devart.current_project()', 'devart.default_project()',
-                  'devart.installation_role()', 'devart.reads_all_costs()']::regprocedure[]))
+                  'devart.installation_role()', 'devart.reads_all_costs()',
+                  'devart.reads_shared_costs()']::regprocedure[]))
               and u.kind <> 'pg_type'::regclass)
             -- What reads claims by itself: built-in functions are no recorded dependency.
             and not exists (select from policy p where p.condition ~ 'setting|_to_xml'),

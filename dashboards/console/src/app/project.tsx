@@ -8,7 +8,7 @@ import { Button } from "@/ui/button";
 import { Callout } from "@/ui/callout";
 import { Menu } from "@/ui/menu";
 
-const COST_REPORT = "/costs/report";
+const COST_REPORT = "/costs";
 
 /** The pages of a billing user who has no role. */
 export const BILLING_PAGES = [COST_REPORT, "/projects"];

@@ -7,7 +7,7 @@ const SETTING = "max_tasks_in_hand";
 
 /** Says so when an agent gets no tasks because it is running as many as it may. */
 export function TaskLimit({ running }: { running: number }) {
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
   const limit = useQuery(apiQuery("/api/settings/{key}", { path: { key: SETTING } })).data?.value;
   if (typeof limit !== "number" || running < limit) return null;
   return (

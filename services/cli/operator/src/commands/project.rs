@@ -217,8 +217,7 @@ fn explain_pending(added: &Value, email: &str) {
         say!(
             "No email was sent. Without single sign-on, set SMTP_URL for the API and repeat this,"
         );
-        say!("or create the account on the server, without a role in the default project:");
-        say!("  devart user add {email} --role viewer && devart user role {email} none");
+        say!("or print a link on the server: devart user invite {email} --role none");
     }
 }
 
