@@ -35,7 +35,7 @@ async fn a_supervisor_stops_and_resumes_only_their_project() -> Result<()> {
     }
     assert!(a.claim().await?.is_none());
     let step = format!(
-        "devart.begin_step('{}', '{}', 'pay', 'once')",
+        "select status from devart.begin_step('{}', '{}', 'pay', 'once')",
         running.task_id, running.lease_token
     );
     assert_eq!(sqlstate(&value(&mut a.agent, &step).await), "55000");

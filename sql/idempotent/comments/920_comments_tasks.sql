@@ -58,7 +58,8 @@ comment on function devart.acts_to_approve is
     'approval.';
 comment on function devart.emergency_stop is
     'Stops all new work and spending from the commit on. Work in flight may complete and settle. '
-    'For supervisors.';
+    'For supervisors. Applies to the current project, or to all projects if an operator or an '
+    'admin of the installation calls it in "default".';
 comment on function devart.resume_work is
     'Ends the emergency stop and returns whether there was one. Individual pauses stay.';
 comment on function devart.pause is
