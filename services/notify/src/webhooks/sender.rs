@@ -1,0 +1,127 @@
+//! One HTTP request to an endpoint, and the record of it.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, anyhow};
+use devart_kit::http_client;
+use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
+use reqwest::{Client, Response};
+use serde::Serialize;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc2822;
+use url::Url;
+use uuid::Uuid;
+
+use super::guard::Guard;
+use super::message::{Message, signature};
+use super::store::Batch;
+use crate::links::Links;
+
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// How much of a response body is recorded.
+const RESPONSE_BYTES: usize = 1024;
+
+/// One attempt to send a message. It has a status or an error.
+#[derive(Serialize)]
+pub struct Delivery {
+    id: Uuid,
+    #[serde(with = "time::serde::rfc3339")]
+    at: OffsetDateTime,
+    duration_ms: u64,
+    #[serde(flatten)]
+    outcome: Outcome,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Outcome {
+    Responded {
+        status: u16,
+        retry_after: Option<u64>,
+        response: String,
+    },
+    Failed {
+        error: String,
+    },
+}
+
+pub struct Sender {
+    client: Client,
+    guard: Arc<Guard>,
+    links: Links,
+}
+
+impl Sender {
+    pub fn new(guard: Guard, links: Links) -> Result<Self> {
+        let guard = Arc::new(guard);
+        // This client follows no redirect and uses no proxy. Either would bypass the guard.
+        let client = http_client::toward("https:")?
+            .dns_resolver(Arc::clone(&guard))
+            .timeout(TIMEOUT)
+            .build()?;
+        Ok(Self { client, guard, links })
+    }
+
+    pub async fn send(&self, batch: &Batch, message: Message) -> Delivery {
+        let (id, at, started) = (message.id, OffsetDateTime::now_utc(), Instant::now());
+        let outcome = match self.post(batch, message, at.unix_timestamp()).await {
+            Ok(response) => Outcome::Responded {
+                status: response.status().as_u16(),
+                retry_after: retry_after(&response),
+                response: beginning_of(response).await,
+            },
+            Err(error) => Outcome::Failed {
+                error: storable(&error.root_cause().to_string()),
+            },
+        };
+        let duration_ms = started.elapsed().as_millis() as u64;
+        Delivery { id, at, duration_ms, outcome }
+    }
+
+    async fn post(&self, batch: &Batch, message: Message, timestamp: i64) -> Result<Response> {
+        let url = Url::parse(&batch.url)?;
+        self.guard.check_literal(&url)?;
+        let id = message.id;
+        let body = message.body(&batch.format, &batch.project, &self.links);
+        let request = self
+            .client
+            .post(url)
+            .header(CONTENT_TYPE, "application/json")
+            .header("webhook-id", id.to_string())
+            .header("webhook-timestamp", timestamp)
+            .header("webhook-signature", signature(&batch.secrets, id, timestamp, &body));
+        match request.body(body).send().await {
+            Ok(response) => Ok(response),
+            Err(error) if error.is_timeout() => Err(anyhow!("No response within {TIMEOUT:?}")),
+            Err(error) => Err(error.without_url().into()),
+        }
+    }
+}
+
+/// In seconds. The header has either those or a date.
+fn retry_after(response: &Response) -> Option<u64> {
+    let text = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
+    text.parse::<u64>().ok().or_else(|| {
+        let wait = OffsetDateTime::parse(text, &Rfc2822).ok()? - OffsetDateTime::now_utc();
+        u64::try_from(wait.whole_seconds()).ok()
+    })
+}
+
+/// The status alone decides the outcome, so a body that breaks off is no error.
+async fn beginning_of(mut response: Response) -> String {
+    let mut body = Vec::new();
+    while body.len() < RESPONSE_BYTES
+        && let Ok(Some(chunk)) = response.chunk().await
+    {
+        body.extend_from_slice(&chunk);
+    }
+    body.truncate(RESPONSE_BYTES);
+    storable(&String::from_utf8_lossy(&body))
+}
+
+/// Postgres cannot store NUL in text.
+fn storable(text: &str) -> String {
+    text.replace('\0', "\u{fffd}")
+}
