@@ -39,4 +39,5 @@ mod tasks;
 mod telegram;
 mod tools;
 mod upgrade;
+mod webhooks;
 mod workflows;

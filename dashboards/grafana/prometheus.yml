@@ -29,6 +29,9 @@ scrape_configs:
       - targets: ["127.0.0.1:8096"]
         labels:
           part: github
+      - targets: ["127.0.0.1:8102"]
+        labels:
+          part: notify
       - targets: ["127.0.0.1:8098"]
         labels:
           part: sandboxes

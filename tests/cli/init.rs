@@ -14,7 +14,7 @@ use devart_tests::cluster::Guarded;
 use crate::support::cli::{Folder, run};
 use crate::support::program;
 
-const LOGINS: [(&str, &str); 10] = [
+const LOGINS: [(&str, &str); 11] = [
     ("api", "API_DATABASE_URL"),
     ("postgrest", "PGRST_DB_URI"),
     ("gateway", "GATEWAY_DATABASE_URL"),
@@ -22,6 +22,7 @@ const LOGINS: [(&str, &str); 10] = [
     ("rabbitmq", "BRIDGE_DATABASE_URL"),
     ("telegram", "BRIDGE_DATABASE_URL"),
     ("github", "BRIDGE_DATABASE_URL"),
+    ("notify", "BRIDGE_DATABASE_URL"),
     ("openai", "BRIDGE_DATABASE_URL"),
     ("sandbox", "BRIDGE_DATABASE_URL"),
     ("kubernetes", "BRIDGE_DATABASE_URL"),

@@ -25,6 +25,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         "0011 function_search_path_mutable",
         "devart_private.outbox_key_lock devart_private.outbox_key_turn devart_private.price_json
+         devart_private.webhook_subscribers
          devart_private.serves devart.default_project devart_private.stops_in devart_private.lane_key",
         "becomes part of the statements that call it, whose functions have pinned theirs",
     ),
@@ -143,6 +144,13 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.delete_tool_rule devart.reset_setting devart.set_setting devart.set_tool_rule",
         "refuses all but admins, and checks each value",
+    ),
+    (
+        DEFINER,
+        "devart.create_webhook_endpoint devart.delete_webhook_endpoint devart.resend_webhook
+         devart.rotate_webhook_secret devart.test_webhook_endpoint devart.update_webhook_endpoint
+         devart.webhook_endpoints devart.webhook_messages",
+        "refuses all but the project's admins; the tables hold secrets and are private",
     ),
     (
         DEFINER,

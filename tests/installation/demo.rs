@@ -28,7 +28,8 @@ async fn the_demo_ends_with_a_yes_though_its_agent_is_killed_and_works_twice() -
     }
     // As much as our services say. Others may tell their own secrets at such a level.
     let services = [
-        "api", "gateway", "github", "kit", "openai", "rabbitmq", "realtime", "sandbox", "telegram",
+        "api", "gateway", "github", "kit", "notify", "openai", "rabbitmq", "realtime", "sandbox",
+        "telegram",
     ];
     let services = services.map(|it| format!("devart_{it}=debug"));
     let level = format!("RUST_LOG='info,{}'\n", services.join(","));

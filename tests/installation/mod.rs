@@ -197,7 +197,7 @@ fn text(output: &Output) -> String {
 
 /// Settings of free ports.
 fn free_ports() -> Result<String> {
-    const NAMES: [&str; 17] = [
+    const NAMES: [&str; 18] = [
         "PG",
         "API",
         "RABBITMQ",
@@ -215,6 +215,7 @@ fn free_ports() -> Result<String> {
         "GITHUB_BRIDGE",
         "GITHUB_STAND_IN",
         "KUBERNETES_BRIDGE",
+        "NOTIFY_BRIDGE",
     ];
     let settings = NAMES.iter().map(|name| {
         let port = ports::any_free()?;

@@ -98,6 +98,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::published_keys::router())
         .merge(routes::realtime::router())
         .merge(routes::postgrest::router())
+        .merge(routes::webhook_endpoints::router())
         .merge(routes::webhooks::router())
         .merge(routes::github::router())
         .merge(routes::broker::router());

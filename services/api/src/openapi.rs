@@ -11,6 +11,7 @@ use utoipa::openapi::{
 use utoipa::{IntoResponses, Modify, OpenApi, ToSchema};
 
 use crate::error::PROBLEM_JSON;
+use crate::webhook_events::WebhookEvents;
 
 /// Where the document is served.
 pub const DOCUMENT_PATH: &str = "/api/openapi.json";
@@ -25,7 +26,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         description = "A control plane for autonomous agents. Errors are RFC 9457 problem documents with a stable `code`. Changes accept an `Idempotency-Key` header: a repeated request returns the stored response. Lists take `limit` and `cursor`. The header `X-Devart-Project: NAME` selects the project of any authenticated request. Without it, a user works in `default`, or in their first project if they have no role there. A key belongs to one project.",
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
     ),
-    modifiers(&SecuritySchemes),
+    modifiers(&WebhookEvents, &SecuritySchemes),
     components(schemas(Problem)),
     security(("bearer" = []), ("agent_key" = []), ("service_key" = [])),
     tags(
@@ -50,7 +51,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "people", description = "Users, roles and the audit log"),
         (name = "sessions", description = "Logging in"),
         (name = "github", description = "Pull request rules, reviews and comments"),
-        (name = "webhooks", description = "Incoming webhooks"),
+        (name = "webhooks", description = "Outgoing webhooks, and incoming ones from GitHub"),
         (name = "health", description = "Health checks and metrics"),
     ),
 )]

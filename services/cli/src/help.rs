@@ -75,6 +75,7 @@ const JOBS: &[(&str, &[&str])] = &[
     (
         "Connect other systems",
         &[
+            "webhook add https://example.org/hook --event task.done",
             "github rules set 'my-org/*' --workflow code-review",
             "telegram link ada@example.org",
             "outbox list --topic github.comment",

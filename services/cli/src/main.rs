@@ -14,7 +14,8 @@ use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, backup, budget, call, costs, github, group, key, knowledge, login,
     marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
-    service_account, settings, stop, task, telegram, token, tool, user, whoami, why, workflow,
+    service_account, settings, stop, task, telegram, token, tool, user, webhook, whoami, why,
+    workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -130,6 +131,9 @@ enum Command {
     /// Manage GitHub rules, webhook deliveries and the GitHub App
     #[command(subcommand)]
     Github(github::Github),
+    /// Send a project's events to other systems
+    #[command(subcommand)]
+    Webhook(webhook::Webhook),
     /// Link users to their Telegram accounts
     #[command(subcommand)]
     Telegram(telegram::Telegram),
@@ -243,6 +247,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Marketplace(command) => marketplace::run(command).await,
         Command::Knowledge(command) => knowledge::run(command).await,
         Command::Settings { command, format } => settings::run(command, format).await,
+        Command::Webhook(command) => webhook::run(command).await,
         Command::Github(command) => github::run(command).await,
         Command::Telegram(it) => telegram::run(&it).await,
         Command::Inbox(it) => approval::inbox(&it).await,

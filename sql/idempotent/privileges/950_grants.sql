@@ -313,6 +313,17 @@ grant execute on function
     devart_private.telegram_question_shown(bigint, bigint, jsonb)
     to devart_bridge_telegram;
 
+-- Admins manage webhooks, and devart-notify sends them
+grant execute on function
+    devart.create_webhook_endpoint, devart.update_webhook_endpoint, devart.rotate_webhook_secret,
+    devart.delete_webhook_endpoint, devart.webhook_endpoints, devart.webhook_messages,
+    devart.test_webhook_endpoint, devart.resend_webhook
+    to authenticated;
+grant execute on function
+    devart_private.due_webhook_endpoints, devart_private.claim_webhooks,
+    devart_private.record_webhooks
+    to devart_bridge_notify;
+
 -- The bridge to GitHub brings what pull requests change, who may write there, and what was missed
 grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),

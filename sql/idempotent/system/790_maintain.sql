@@ -305,7 +305,8 @@ begin
     when 'approvals_reminded' then return devart_private.remind_of_approvals();
     when 'approvals_asked_again' then return devart_private.remind_before_expiry();
     when 'requests_forgotten' then return devart_private.forget_old_requests();
-    when 'alerts_forgotten' then return devart_private.forget_old_alerts(1000);
+    when 'alerts_forgotten' then
+        return devart_private.forget_old_alerts(1000) + devart_private.forget_old_webhooks(5000);
     when 'outside_work_forgotten' then return devart_private.forget_outside_work(1000);
     when 'starts_forgotten' then return devart_private.forget_old_starts(1000);
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();

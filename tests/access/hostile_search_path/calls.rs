@@ -13,6 +13,21 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "update devart_private.setting_defaults set value = '11' where key operator(pg_catalog.=) 'max_rescues'"),
     ("authenticated", "select devart.reset_setting('max_rescues')"),
     ("authenticated", "select devart.settings()"),
+    // webhooks; the second endpoint stays, so that later calls write events
+    ("authenticated", "select devart.create_webhook_endpoint('http://hook.invalid')"),
+    ("authenticated", "select devart.update_webhook_endpoint((e operator(pg_catalog.->>) 'id')::pg_catalog.uuid)
+        from devart.webhook_endpoints() e"),
+    ("authenticated", "select devart.rotate_webhook_secret((e operator(pg_catalog.->>) 'id')::pg_catalog.uuid)
+        from devart.webhook_endpoints() e"),
+    ("authenticated", "select devart.test_webhook_endpoint((e operator(pg_catalog.->>) 'id')::pg_catalog.uuid)
+        from devart.webhook_endpoints() e"),
+    ("authenticated", "select devart.webhook_messages((e operator(pg_catalog.->>) 'id')::pg_catalog.uuid)
+        from devart.webhook_endpoints() e"),
+    ("service_role", "select devart_private.record_webhooks(e, c.lease_token, '[]')
+        from devart_private.due_webhook_endpoints() e, devart_private.claim_webhooks(e) c"),
+    ("authenticated", "select devart.delete_webhook_endpoint((e operator(pg_catalog.->>) 'id')::pg_catalog.uuid)
+        from devart.webhook_endpoints() e"),
+    ("authenticated", "select devart.create_webhook_endpoint('http://hook.invalid')"),
     // the marketplace
     ("authenticated", "select devart.publish_item('acme/flow', '1.0.0', 'WORKFLOW',
         '{\"name\": \"n\", \"templates\": [{\"key\": \"a\", \"title_template\": \"A\"}]}', tags => '{b,a}')"),

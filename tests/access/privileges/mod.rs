@@ -137,6 +137,10 @@ impl World {
              insert into devart.gateway_keys (id, name, prefix, store_prompts)
              select id, 'app', 'dvk_', true from devart.tasks where title = 'own';
              update devart.projects set member_budget_usd = 1000;
+             insert into devart_private.webhook_endpoints
+             select id, project_id, 'http://hook.invalid', array['*'], 'json', '' from devart.tasks where title = 'own';
+             insert into devart_private.webhook_messages
+             select id, id, 'webhook.test', '/', jsonb_build_object() from devart.tasks where title = 'own';
              insert into devart.tool_servers select id, 's' from devart.service_registry;
              insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
              insert into devart.tool_rules select id, 's/t', 'ask' from devart.tasks where title = 'own';

@@ -280,6 +280,29 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.delete_view('{task}')", "-+++-------"),
     ("select devart.audit_entries()", "---+-----+-"),
+    ("select devart.webhook_endpoints()", "---+-----+-"),
+    ("select devart.webhook_messages('{own}')", "---+-----+-"),
+    (
+        "select devart.create_webhook_endpoint('http://hook.invalid')",
+        "---+-------",
+    ),
+    (
+        "select devart.update_webhook_endpoint('{own}')",
+        "---+-------",
+    ),
+    (
+        "select devart.rotate_webhook_secret('{own}')",
+        "---+-------",
+    ),
+    (
+        "select devart.test_webhook_endpoint('{own}')",
+        "---+-------",
+    ),
+    ("select devart.resend_webhook('{own}')", "---+-------"),
+    (
+        "select devart.delete_webhook_endpoint('{own}')",
+        "---+-------",
+    ),
     ("select devart.outbox_rows()", "---+-----+-"),
     ("select devart.replay_outbox('t')", "---+-------"),
     ("select devart.purge_outbox('t')", "---+-------"),

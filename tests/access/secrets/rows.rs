@@ -39,6 +39,7 @@ async fn sessions(world: &World) -> Result<Vec<(&'static str, PgConnection)>> {
         ("the bridge to RabbitMQ", db.bridge_url("rabbitmq")),
         ("the bridge to Telegram", db.bridge_url("telegram")),
         ("the bridge that embeds", db.bridge_url("openai")),
+        ("devart-notify", db.bridge_url("notify")),
         ("the bridge to GitHub", db.bridge_url("github")),
         ("whoever makes sandboxes", db.bridge_url("kubernetes")),
         ("whoever tells pages of changes", db.realtime_url()),

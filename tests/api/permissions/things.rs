@@ -146,6 +146,20 @@ const SINGLE: &[(&str, &str)] = &[
         "select id::text from devart.set_tool_rule('a/' || $1::uuid, 'ask')",
     ),
     (
+        "{webhook}",
+        "insert into devart_private.webhook_endpoints (project_id, url, events, format, secret)
+         select project_id, 'http://hook.invalid', '{run.failed}', 'json', ''
+         from devart.tasks where id = $1 returning id::text",
+    ),
+    (
+        "{webhook_message}",
+        "with e as (insert into devart_private.webhook_endpoints (project_id, url, events, format, secret)
+         select project_id, 'http://hook.invalid', '{run.failed}', 'json', ''
+         from devart.tasks where id = $1 returning id)
+         insert into devart_private.webhook_messages (endpoint_id, type, page, data)
+         select id, 'webhook.test', '/', '{}' from e returning id::text",
+    ),
+    (
         "{tool_call}",
         "select c.call_id::text from devart.tasks t,
              devart.begin_tool_call(t.id, devart_private.unseal_lease_token(t.lease_token), 't') c

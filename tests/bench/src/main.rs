@@ -43,6 +43,7 @@ enum Scenario {
     RoundTrips,
     Sandboxes,
     Bridge,
+    Webhooks,
     Memory,
     Workflow,
     Knowledge,
@@ -121,6 +122,9 @@ async fn main() -> Result<()> {
     }
     if chosen(Scenario::Sandboxes) {
         scenarios::sandboxes::run(&cluster, &mut report).await?;
+    }
+    if chosen(Scenario::Webhooks) {
+        scenarios::webhooks::run(&cluster, &mut report).await?;
     }
     if chosen(Scenario::Bridge) {
         scenarios::bridge::run(&cluster, arguments.seconds, &mut report).await?;

@@ -28,6 +28,14 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("share_service.projects", "'{default}'"),
     ("usage_by.groups", "'{day}'"),
     ("unflag_task.task_id", "<flagged task.id>"),
+    // webhooks
+    ("endpoint_id", "<webhook.id>"),
+    ("resend_webhook.message_id", "<webhook message.id>"),
+    ("create_webhook_endpoint.url", "'http://hook.invalid'"),
+    ("create_webhook_endpoint.events", "'{task.done}'"),
+    ("create_webhook_endpoint.format", "'json'"),
+    ("update_webhook_endpoint.url", "'http://hook.invalid'"),
+    ("update_webhook_endpoint.events", "'{task.done}'"),
     // tools
     ("set_tool_rule.pattern", "'a/*'"),
     ("set_tool_rule.action", "'ask'"),

@@ -11,6 +11,11 @@ with named (kind, thing) as (
     union all
     select 'gateway key', jsonb_build_object('id', k.id) from devart.gateway_keys k
     union all
+    select 'webhook', jsonb_build_object('id', e -> 'id') from devart.webhook_endpoints() e
+    union all
+    select 'webhook message', jsonb_build_object('id', m -> 'id')
+    from devart.webhook_endpoints() e, devart.webhook_messages((e ->> 'id')::uuid) m
+    union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c

@@ -127,6 +127,11 @@ begin
 end
 $$;
 
+-- Webhooks
+select devart.test_webhook_endpoint((e ->> 'id')::uuid)
+from generate_series(1, 30) n,
+    devart.create_webhook_endpoint('http://hook.invalid/' || n, '{run.failed}') e;
+
 -- Tools, and requests for budget
 select devart.set_tool_rule('server/tool' || n, 'ask') from generate_series(1, 30) n;
 insert into devart.tool_servers select id, name from devart.service_registry;

@@ -121,7 +121,15 @@ pub fn of_gateway(mut settings: Settings, mock_url: String) -> Settings {
 /// bridges have.
 pub fn of_bridge(bridge: &Bridge, mut settings: Settings) -> Settings {
     let is_own = |name: &str| bridge.owns(name) && !is_apis(name) && !is_of_no_service(name);
+    let public_url = settings.get("API_PUBLIC_URL").filter(|it| !it.is_empty());
+    let public_url = public_url.or(settings.get("API_URL")).cloned();
     settings.retain(|name, _| is_own(name) || is_everybodys(name));
+    if bridge.name == "notify" {
+        settings.extend(public_url.map(|url| ("API_PUBLIC_URL".to_owned(), url)));
+        settings
+            .entry("WEBHOOK_ALLOWED_NETWORKS".to_owned())
+            .or_insert_with(|| "127.0.0.0/8,::1".to_owned());
+    }
     let prefix = bridge.prefix();
     let url = format!("{prefix}URL");
     for (name, theirs) in [

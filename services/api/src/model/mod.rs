@@ -52,6 +52,7 @@ pub mod telegram;
 pub mod tool;
 pub mod tool_call;
 mod validate;
+pub mod webhook_endpoint;
 pub mod workflow;
 
 pub use validate::Validate;

@@ -46,5 +46,6 @@ pub mod tasks;
 pub mod telegram;
 pub mod tool_calls;
 pub mod tools;
+pub mod webhook_endpoints;
 pub mod webhooks;
 pub mod workflows;

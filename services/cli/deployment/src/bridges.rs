@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use crate::sandboxes;
 
 /// All of them, in the order in which they start.
-pub static BRIDGES: [Bridge; 5] = [
+pub static BRIDGES: [Bridge; 6] = [
     Bridge {
         name: "rabbitmq",
         part: "rabbitmq-bridge",
@@ -103,6 +103,28 @@ pub static BRIDGES: [Bridge; 5] = [
             "GITHUB_DELIVERIES_INTERVAL_MS",
             "GITHUB_PROXY_URL",
             "GITHUB_TIMEOUT_MS",
+        ],
+        at_home: None,
+    },
+    Bridge {
+        name: "notify",
+        part: "notify",
+        outside: "webhooks, Slack and traces",
+        port: 8102,
+        // Each is enabled only when it has a receiver.
+        topics: &[],
+        needs: &[],
+        suffices: None,
+        takes: &[
+            "OTEL_EXPORTER_OTLP_ENDPOINT",
+            "OTEL_EXPORTER_OTLP_HEADERS",
+            "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
+            "OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT",
+            "OTEL_SERVICE_NAME",
+            "SLACK_API_URL",
+            "SLACK_APP_TOKEN",
+            "SLACK_BOT_TOKEN",
+            "WEBHOOK_ALLOWED_NETWORKS",
         ],
         at_home: None,
     },

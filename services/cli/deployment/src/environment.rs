@@ -116,6 +116,8 @@ pub struct Environment<'a> {
     /// The password of every login.
     pub passwords: &'a BTreeMap<String, String>,
     pub secrets: &'a Secrets,
+    /// `API_PUBLIC_URL` in the API's existing file, for a service that an upgrade adds.
+    pub stored_public_url: Option<String>,
 }
 
 impl Environment<'_> {
@@ -204,6 +206,13 @@ impl Environment<'_> {
                     let url = given(&self.addresses.rabbitmq_url);
                     let url = url.map(|url| Line::set("RABBITMQ_URL", url));
                     services.push((bridge.name, lines(url)));
+                }
+                "notify" => {
+                    let chosen = given(&self.addresses.public_url);
+                    let local = crate::probe::local_url(8080);
+                    let default = given(&self.stored_public_url).unwrap_or(&local);
+                    let url = Line::or_default("API_PUBLIC_URL", chosen, default);
+                    services.push((bridge.name, lines(Some(url))));
                 }
                 name => services.push((name, lines(None))),
             }

@@ -66,7 +66,9 @@ fn networks(list: &str) -> anyhow::Result<Vec<Network>> {
     let read = |text: String| {
         let address = text.parse::<IpAddr>().ok().map(Network::from);
         address.or(Network::read(&text)).with_context(|| {
-            format!("WEBHOOK_ALLOWED_NETWORKS has \"{text}\", which is not a network like 10.1.0.0/16")
+            format!(
+                "WEBHOOK_ALLOWED_NETWORKS has \"{text}\", which is not a network like 10.1.0.0/16"
+            )
         })
     };
     comma_separated(list).into_iter().map(read).collect()
@@ -84,7 +86,13 @@ mod tests {
 
     #[test]
     fn only_public_and_listed_addresses_are_permitted() {
-        for address in ["10.2.0.1", "169.254.1.1", "fe80::1", "fd00::1", "64:ff9b::10.2.0.1"] {
+        for address in [
+            "10.2.0.1",
+            "169.254.1.1",
+            "fe80::1",
+            "fd00::1",
+            "64:ff9b::10.2.0.1",
+        ] {
             assert!(!permits("10.1.0.0/16", address), "{address}");
         }
         for address in ["10.1.0.1", "::ffff:10.1.0.1", "203.0.113.1", "2001:db8::1"] {

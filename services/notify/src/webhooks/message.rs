@@ -46,7 +46,10 @@ impl Message {
 pub fn signature(secrets: &[Vec<u8>], id: Uuid, timestamp: i64, body: &str) -> String {
     let content = format!("{id}.{timestamp}.{body}");
     let signatures = secrets.iter().map(|secret| {
-        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), content.as_bytes());
+        let tag = hmac::sign(
+            &hmac::Key::new(hmac::HMAC_SHA256, secret),
+            content.as_bytes(),
+        );
         format!("v1,{}", BASE64_STANDARD.encode(tag))
     });
     signatures.collect::<Vec<_>>().join(" ")

@@ -32,6 +32,8 @@ const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(1);
 
 /// Sends webhooks until the process is asked to stop, and then finishes the requests in flight.
 pub(crate) async fn run(config: &Config, sidecar: &Sidecar) -> anyhow::Result<()> {
+    // Stalled endpoints must not use up the sockets of the others.
+    devart_kit::descriptors::raise_limit();
     let guard = Guard::new(&config.webhook_allowed_networks)?;
     let worker = Arc::new(Worker {
         store: Store(sidecar.database.pool.clone()),
@@ -76,7 +78,9 @@ impl Worker {
             match self.store.due().await {
                 Ok(endpoints) => return Ok(endpoints),
                 Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some("42501") => {
-                    anyhow::bail!("BRIDGE_DATABASE_URL must log in as devart_bridge_notify: {error}");
+                    anyhow::bail!(
+                        "BRIDGE_DATABASE_URL must log in as devart_bridge_notify: {error}"
+                    );
                 }
                 Err(error) => tracing::warn!(%error, "cannot look for webhooks, retrying"),
             }
@@ -98,7 +102,12 @@ impl Worker {
         let deliveries = self.deliver(&mut batch).await;
         // Outlasting a short outage of the database avoids sending the batch twice.
         for _ in 0..5 {
-            if self.store.record(endpoint, &batch, &deliveries).await.is_ok() {
+            if self
+                .store
+                .record(endpoint, &batch, &deliveries)
+                .await
+                .is_ok()
+            {
                 return Ok(());
             }
             sleep(PAUSE_AFTER_ERROR).await;

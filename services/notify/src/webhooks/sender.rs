@@ -61,7 +61,11 @@ impl Sender {
             .dns_resolver(Arc::clone(&guard))
             .timeout(TIMEOUT)
             .build()?;
-        Ok(Self { client, guard, links })
+        Ok(Self {
+            client,
+            guard,
+            links,
+        })
     }
 
     pub async fn send(&self, batch: &Batch, message: Message) -> Delivery {
@@ -77,7 +81,12 @@ impl Sender {
             },
         };
         let duration_ms = started.elapsed().as_millis() as u64;
-        Delivery { id, at, duration_ms, outcome }
+        Delivery {
+            id,
+            at,
+            duration_ms,
+            outcome,
+        }
     }
 
     async fn post(&self, batch: &Batch, message: Message, timestamp: i64) -> Result<Response> {
@@ -91,7 +100,10 @@ impl Sender {
             .header(CONTENT_TYPE, "application/json")
             .header("webhook-id", id.to_string())
             .header("webhook-timestamp", timestamp)
-            .header("webhook-signature", signature(&batch.secrets, id, timestamp, &body));
+            .header(
+                "webhook-signature",
+                signature(&batch.secrets, id, timestamp, &body),
+            );
         match request.body(body).send().await {
             Ok(response) => Ok(response),
             Err(error) if error.is_timeout() => Err(anyhow!("No response within {TIMEOUT:?}")),

@@ -35,7 +35,12 @@ impl Store {
             .await
     }
 
-    pub async fn record(&self, endpoint: Uuid, batch: &Batch, deliveries: &[Delivery]) -> sqlx::Result<()> {
+    pub async fn record(
+        &self,
+        endpoint: Uuid,
+        batch: &Batch,
+        deliveries: &[Delivery],
+    ) -> sqlx::Result<()> {
         sqlx::query("select devart_private.record_webhooks($1, $2, $3)")
             .bind(endpoint)
             .bind(batch.lease_token)

@@ -21,5 +21,6 @@ pub mod realtime;
 pub mod round_trips;
 pub mod sandboxes;
 pub mod steps;
+pub mod webhooks;
 pub mod workflow;
 pub mod year;

@@ -68,6 +68,7 @@ pub async fn run(options: Init) -> Result<()> {
             server: &server,
             passwords: &passwords,
             secrets: &Secrets::settle(files)?,
+            stored_public_url: files.read("api")?.get("API_PUBLIC_URL").cloned(),
         };
         write(files, &environment)?;
         let url = server.url(API_ROLE, &passwords[API_ROLE]);

@@ -29,6 +29,7 @@ pub mod telegram;
 pub mod token;
 pub mod tool;
 pub mod user;
+pub mod webhook;
 pub mod whoami;
 pub mod why;
 pub mod workflow;
