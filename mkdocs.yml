@@ -36,6 +36,7 @@ nav:
       - guides/knowledge.md
       - guides/sandboxes.md
       - guides/marketplace.md
+      - guides/webhooks.md
       - guides/github.md
       - guides/telegram.md
       - guides/cli.md

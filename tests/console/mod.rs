@@ -16,7 +16,7 @@ use crate::support::api::Api;
 use crate::support::caller::JWT_SECRET;
 use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::local_runner::LocalRunner;
-use crate::support::{Database, browser, program};
+use crate::support::{Database, browser, notify, program};
 
 /// Browsers at a time: more of them than processors only wait for each other.
 static BROWSERS: Semaphore = Semaphore::const_new(2);
@@ -58,6 +58,7 @@ files! {
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
     costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
+    webhooks_are_added_tested_and_resent: "webhooks.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"
@@ -108,6 +109,10 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         _ => None,
     };
     settings.extend(runner.iter().flat_map(LocalRunner::settings));
+    let _notify = match file {
+        "webhooks.test.mjs" => Some(notify::start(&db.bridge_url("notify"), &[]).await?),
+        _ => None,
+    };
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
         "rollout.test.mjs" | "calls.test.mjs" | "keys.test.mjs" => {

@@ -82,6 +82,7 @@ services:
       DEVART_PASSWORD_BRIDGE_RABBITMQ: ${DEVART_PASSWORD_BRIDGE_RABBITMQ:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_TELEGRAM: ${DEVART_PASSWORD_BRIDGE_TELEGRAM:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_GITHUB: ${DEVART_PASSWORD_BRIDGE_GITHUB:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_NOTIFY: ${DEVART_PASSWORD_BRIDGE_NOTIFY:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_OPENAI: ${DEVART_PASSWORD_BRIDGE_OPENAI:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_KUBERNETES: ${DEVART_PASSWORD_BRIDGE_KUBERNETES:?run ./generate-secrets first}
       DEVART_PASSWORD_GRAFANA: ${DEVART_PASSWORD_GRAFANA:?run ./generate-secrets first}
@@ -162,6 +163,15 @@ services:
     env_file: [{path: openai.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_openai:${DEVART_PASSWORD_BRIDGE_OPENAI}@postgres:5432/devart
+
+  # Webhooks, Slack and traces. WEBHOOK_*, SLACK_* and OTEL_* settings go into notify.env.
+  notify:
+    <<: *bridge
+    command: [devart-notify]
+    env_file: [{path: notify.env, required: false}]
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_notify:${DEVART_PASSWORD_BRIDGE_NOTIFY}@postgres:5432/devart
+      API_PUBLIC_URL: *public-url
 
   # The next three need credentials. COMPOSE_PROFILES in .env turns them on.
   github:

@@ -12,6 +12,7 @@ scrape_configs:
       - {targets: ["realtime:8095"], labels: {part: realtime}}
       - {targets: ["rabbitmq-bridge:8090"], labels: {part: rabbitmq}}
       - {targets: ["openai:8090"], labels: {part: openai}}
+      - {targets: ["notify:8090"], labels: {part: notify}}
     # Optional bridges are scraped only while their names resolve, so that one that is off raises
     # no alert.
     dns_sd_configs:

@@ -94,7 +94,8 @@ def check_cloudnativepg():
     """With everything on, every pod is admitted, and an upgrade keeps the secrets."""
     helm("install", "devart", CHART, IMAGE, *EVERYTHING)
     deployments, job = objects("deployments", "devart"), objects("jobs", "devart")["migration"]
-    assert set(deployments) == {"api", "gateway", "realtime", "openai", "postgrest", *OPTIONAL}
+    by_default = {"api", "gateway", "realtime", "notify", "openai", "postgrest"}
+    assert set(deployments) == {*by_default, *OPTIONAL}
     for kind in ("services", "poddisruptionbudgets", "networkpolicies"):
         assert set(objects(kind, "devart")) == set(deployments), kind
     for workload in (*deployments.values(), job):

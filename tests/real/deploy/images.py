@@ -77,9 +77,9 @@ with Scratch() as scratch:
 
     run(*command("init"))
     urls = {}
-    for name in ("api", "gateway", "realtime", "openai"):
+    for name in ("api", "gateway", "realtime", "notify", "openai"):
         bind = f"127.0.0.1:{free_port()}"
-        variable = "BRIDGE_BIND" if name == "openai" else f"{name.upper()}_BIND"
+        variable = "BRIDGE_BIND" if name in ("notify", "openai") else f"{name.upper()}_BIND"
         urls[name] = f"http://{bind}"
         scratch.start(name, *command(name, **{variable: bind}))
         scratch.wait(name, lambda name=name: is_ready(urls[name]))

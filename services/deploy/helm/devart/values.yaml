@@ -93,6 +93,10 @@ services:
       limits: {memory: 1Gi}
   realtime:
     enabled: true
+  # Webhooks, Slack and traces. WEBHOOK_ALLOWED_NETWORKS and OTEL_EXPORTER_OTLP_ENDPOINT go into env;
+  # SLACK_BOT_TOKEN, SLACK_APP_TOKEN and OTEL_EXPORTER_OTLP_HEADERS into existingSecret.
+  notify:
+    enabled: true
   # Computes embeddings with the model in the image, unless it has OPENAI_API_KEY.
   openai:
     enabled: true

@@ -1,6 +1,6 @@
 {{/* The keys of the Secret that are database passwords. */}}
 {{- define "devart.passwordKeys" -}}
-{{- range list "AUTHENTICATOR" "GATEWAY" "REALTIME" "BRIDGE_RABBITMQ" "BRIDGE_TELEGRAM" "BRIDGE_GITHUB" "BRIDGE_OPENAI" "BRIDGE_KUBERNETES" "GRAFANA" "SCALER" }}
+{{- range list "AUTHENTICATOR" "GATEWAY" "REALTIME" "BRIDGE_RABBITMQ" "BRIDGE_TELEGRAM" "BRIDGE_GITHUB" "BRIDGE_NOTIFY" "BRIDGE_OPENAI" "BRIDGE_KUBERNETES" "GRAFANA" "SCALER" }}
 - DEVART_PASSWORD_{{ . }}
 {{- end }}
 {{- end }}
@@ -38,6 +38,8 @@
   {{- $_ := set $secrets "PGRST_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := merge $plain (dict "PGRST_DB_SCHEMAS" "devart" "PGRST_DB_ANON_ROLE" "anon" "PGRST_DB_MAX_ROWS" "1000" "PGRST_ADMIN_SERVER_PORT" "3001") }}
   {{- $_ := set $plain "PGOPTIONS" "--statement_timeout=15s" }}
+{{- else if eq $name "notify" }}
+  {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
 {{- else if eq $name "kubernetes" }}
   {{- $_ := set $secrets "SANDBOX_SECRET" "API_SANDBOX_SECRET" }}
 {{- end }}
