@@ -31,6 +31,7 @@ const places = {
   "/health?tab=dead": ["No dead letters"],
   "/health?tab=github": ["No GitHub webhooks yet"],
   "/health?tab=alerts": ["No alerts in the last 30 days", "Approval requested"],
+  "/webhooks": ["No webhook endpoints yet", "example.org/hook"],
   "/audit": ["No changes yet", "research"],
   "/settings?tab=accounts": ["No service accounts yet", "reports"],
 };

@@ -58,6 +58,7 @@ select devart_private.report_tool_server('github', true, true, '[
     {"name": "create_issue", "description": "Opens an issue.", "effect": "once"},
     {"name": "delete_branch", "effect": "idempotent"}]', null);
 select devart_private.report_tool_server('browser', false, false, null, 'Connection refused.');
+select devart.create_webhook_endpoint('https://hooks.example.org/devart', '{task.*,approval.*}');
 select devart.set_tool_rule('*/delete_*', 'deny');
 
 select devart.add_knowledge(

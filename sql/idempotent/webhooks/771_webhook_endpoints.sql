@@ -196,12 +196,16 @@ begin
 end
 $$;
 
--- Errors: 42501.
-create or replace function devart.webhook_endpoints()
+-- All endpoints of the current project, or one. Errors: 42501, P0002.
+create or replace function devart.webhook_endpoints(endpoint_id uuid default null)
 returns setof jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin_to_look();
+    if endpoint_id is not null then
+        return next devart_private.webhook_json(devart_private.visible_webhook(endpoint_id));
+        return;
+    end if;
     return query
     select devart_private.webhook_json(e) from devart_private.webhook_endpoints e
     where e.project_id = (select devart.current_project()) order by e.id;

@@ -212,6 +212,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "",
         "---+-------",
     ),
+    ("GET", "/api/webhook-endpoints/{webhook}", "", "---+-----+-"),
     ("GET", "/api/outbox", "", "---+-----+-"),
     (
         "POST",

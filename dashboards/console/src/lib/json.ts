@@ -91,6 +91,7 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "before",
   "catalog",
   "configuration",
+  "data",
   "default_value",
   "definition",
   "detail",

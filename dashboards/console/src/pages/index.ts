@@ -20,6 +20,7 @@ import { settings } from "./settings";
 import { projects } from "./projects";
 import { people } from "./people";
 import { audit } from "./audit";
+import { webhooks } from "./webhooks";
 import { grafana } from "./grafana";
 
 /** All pages, as the navigation lists them. The first one is where people begin. */
@@ -42,6 +43,7 @@ export const pages: readonly PageDefinition[] = [
   marketplace,
   health,
   grafana,
+  webhooks,
   projects,
   people,
   audit,

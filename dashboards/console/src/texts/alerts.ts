@@ -78,6 +78,12 @@ const words: Record<string, (it: Payload) => Told> = {
     title: `The schedule ${text(it.schedule)} was paused automatically`,
     more: text(it.reason),
   }),
+  webhook_disabled: (it) => ({
+    state: "failed",
+    title: `The webhook endpoint at ${text(it.origin)} was disabled`,
+    more: text(it.reason),
+    ...about("webhook", it.endpoint_id),
+  }),
   sandbox_suspended: (it) => ({
     state: "person",
     title: `A sandbox of ${text(it.agent) || "an agent"} is suspended`,

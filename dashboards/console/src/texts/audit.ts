@@ -41,6 +41,7 @@ export const texts = {
     telegram_links: "Telegram link",
     tool_rules: "tool rule",
     user_roles: "role",
+    webhook_endpoints: "webhook endpoint",
     workflows: "workflow",
     agent_sandboxes: "sandbox",
     charges: "charge",

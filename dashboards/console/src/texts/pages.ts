@@ -21,5 +21,6 @@ export const texts = {
   projects: { title: "Projects", about: "Teams, with their members and budgets" },
   people: { title: "Users", about: "Accounts, roles and invitations" },
   audit: { title: "Audit", about: "A log of changes and their authors" },
+  webhooks: { title: "Webhooks", about: "Events sent to other systems" },
   grafana: { title: "Grafana", about: "Metrics over time" },
 };

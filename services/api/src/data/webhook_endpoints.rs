@@ -31,6 +31,11 @@ pub async fn list(db: &mut PgConnection) -> sqlx::Result<WebhookEndpoints> {
     Ok(WebhookEndpoints { items })
 }
 
+pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<WebhookEndpoint> {
+    let query = endpoint("select devart.webhook_endpoints($1)").bind(id);
+    Ok(query.fetch_one(db).await?.0)
+}
+
 pub async fn create(
     db: &mut PgConnection,
     new: &NewWebhookEndpoint,

@@ -23,7 +23,7 @@ use crate::state::AppState;
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .routes(routes!(list_webhooks, create_webhook))
-        .routes(routes!(update_webhook, delete_webhook))
+        .routes(routes!(get_webhook, update_webhook, delete_webhook))
         .routes(routes!(rotate_webhook))
         .routes(routes!(test_webhook))
         .routes(routes!(webhook_messages))
@@ -52,6 +52,15 @@ async fn create_webhook(change: Change<NewWebhookEndpoint>) -> ApiResult<Respons
             Ok(Reply::created(&data::create(db, &new).await?)?.showing_once("secret"))
         })
         .await
+}
+
+/// Get a webhook endpoint
+#[utoipa::path(
+    get, path = "/api/webhook-endpoints/{id}", tag = "webhooks", params(("id" = Uuid, Path)),
+    responses((status = 200, body = WebhookEndpoint), Problems),
+)]
+async fn get_webhook(session: Session, Id(id): Id) -> ApiResult<Json<WebhookEndpoint>> {
+    Ok(Json(data::get(&mut *session.begin().await?, id).await?))
 }
 
 /// Change, enable or disable a webhook endpoint
