@@ -1,5 +1,5 @@
 -- Tells other systems about tasks that have just reached a final status. The extension calls this
--- (pg_devart/src/tasks/finished.rs) only while one of these topics is enabled, and once for a batch.
+-- (pg_devart/src/tasks/finished.rs) only while one of these topics is enabled, once per batch.
 create or replace function devart_private.tasks_finished(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
