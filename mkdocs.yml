@@ -65,6 +65,7 @@ nav:
       - operations/security.md
       - operations/access.md
       - operations/accounts.md
+      - operations/sso.md
       - operations/rabbitmq.md
       - operations/kubernetes.md
   - Maintainers:

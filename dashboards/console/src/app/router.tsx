@@ -20,6 +20,13 @@ import { detailsComponent } from "./drawer";
 import { Missing, PlaceContext } from "./page";
 import { Shell } from "./shell";
 
+async function requireSession({ location }: { location: { href: string } }): Promise<void> {
+  if (await isSignedIn()) return;
+  const isStart = location.href === "/";
+  // eslint-disable-next-line @typescript-eslint/only-throw-error
+  throw redirect({ to: "/login", search: isStart ? {} : { next: location.href } });
+}
+
 /** The routes of all pages; they are added in src/pages/index.ts. */
 export function makeRouter(pages: readonly PageDefinition[]) {
   const root = createRootRoute({ component: Outlet, notFoundComponent: Missing });
@@ -33,6 +40,12 @@ export function makeRouter(pages: readonly PageDefinition[]) {
     path: "/login/link",
     component: AccountPage,
   });
+  const device = createRoute({
+    getParentRoute: () => root,
+    path: "/login/device",
+    component: lazyRouteComponent(() => import("@/session/device")),
+    beforeLoad: requireSession,
+  });
   const frame = createRoute({
     getParentRoute: () => root,
     id: "frame",
@@ -42,12 +55,7 @@ export function makeRouter(pages: readonly PageDefinition[]) {
         <IdleGuard />
       </>
     ),
-    beforeLoad: async ({ location }) => {
-      if (await isSignedIn()) return;
-      const isStart = location.href === "/";
-      // eslint-disable-next-line @typescript-eslint/only-throw-error
-      throw redirect({ to: "/login", search: isStart ? {} : { next: location.href } });
-    },
+    beforeLoad: requireSession,
   });
   const shown = pages.flatMap((page) => [
     createRoute({
@@ -83,7 +91,7 @@ export function makeRouter(pages: readonly PageDefinition[]) {
   const hasStart = pages.some((page) => page.path === "/");
   const inFrame = hasStart ? shown : [start, ...shown];
   return createRouter({
-    routeTree: root.addChildren([signIn, account, frame.addChildren(inFrame)]),
+    routeTree: root.addChildren([signIn, account, device, frame.addChildren(inFrame)]),
     basepath: withBase("") || "/",
     parseSearch,
     stringifySearch,

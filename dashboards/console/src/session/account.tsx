@@ -62,9 +62,9 @@ export function AccountPage() {
   if (isWaiting || isNothing) return <Outside title={texts.account}>{null}</Outside>;
   if (problem !== null) {
     return (
-      <Outside title={texts.account}>
+      <Outside title={texts.failed}>
         <Callout tone="failed" title={problem} />
-        <Button onClick={() => location.assign(withBase("/"))}>{texts.toConsole}</Button>
+        <Button onClick={() => location.assign(withBase(next))}>{texts.back}</Button>
       </Outside>
     );
   }

@@ -1,9 +1,8 @@
-import { useQuery } from "@tanstack/react-query";
-import { AuthError } from "@supabase/supabase-js";
+import type { AuthError, Provider } from "@supabase/supabase-js";
 import { useState } from "react";
 import { auth } from "@/api/auth";
+import { useSignInMethods } from "@/api/sign-in-methods";
 import { basePath, projectPath } from "@/lib/base-path";
-import { config } from "@/lib/config";
 import { useSearch } from "@/routing/url";
 import { texts } from "@/texts/session";
 import { Button } from "@/ui/button";
@@ -36,13 +35,12 @@ export function SignInPage() {
   return (
     <Outside title={texts.title} intro={texts.subtitle}>
       {ended && <Callout tone="info" title={texts.expired} />}
-      <PasswordForm next={back} onForgotten={() => setRecovering(true)} />
-      <Github next={back} />
+      <Methods next={back} onForgotten={() => setRecovering(true)} />
     </Outside>
   );
 }
 
-function PasswordForm({ next, onForgotten }: { next: string; onForgotten: () => void }) {
+function PasswordForm({ next, onForgotten }: { next: string; onForgotten?: () => void }) {
   const form = useForm({
     initial: { email: "", password: "" },
     check: ({ email, password }) => ({
@@ -76,6 +74,7 @@ function PasswordForm({ next, onForgotten }: { next: string; onForgotten: () => 
         </Field>
         <button
           type="button"
+          hidden={!onForgotten}
           onClick={onForgotten}
           className="absolute top-0 right-0 rounded text-sm text-accent-ink hover:underline"
         >
@@ -89,31 +88,54 @@ function PasswordForm({ next, onForgotten }: { next: string; onForgotten: () => 
   );
 }
 
-function Github({ next }: { next: string }) {
-  const ways = useQuery({
-    queryKey: ["sign-in"],
-    queryFn: async () => {
-      const { supabase_url, supabase_anon_key } = config();
-      const headers = { apikey: supabase_anon_key };
-      const answer = await fetch(`${supabase_url}/auth/v1/settings`, { headers });
-      return (await answer.json()) as { external?: { github?: boolean } };
-    },
-  });
-  if (!ways.data?.external?.github) return null;
+function Methods({ next, onForgotten }: { next: string; onForgotten: () => void }) {
+  const { isFetched, hasPasswords, hasGithub, oidcName } = useSignInMethods();
+  const [isAdminRecovery, setAdminRecovery] = useState(false);
+  if (!isFetched) return null;
+  const leaveFor = (provider: string) => {
+    void auth().signInWithOAuth({ provider: provider as Provider, options: { redirectTo: landing(next) } });
+  };
+  const hasProvider = hasGithub || oidcName !== null;
+  if (!hasPasswords && (isAdminRecovery || !hasProvider)) {
+    return (
+      <>
+        <Callout tone="info" title={texts.adminRecovery}>
+          {texts.adminRecoveryBody}
+        </Callout>
+        <PasswordForm next={next} />
+        {hasProvider && (
+          <Button kind="quiet" onClick={() => setAdminRecovery(false)}>
+            {texts.backToSignIn}
+          </Button>
+        )}
+      </>
+    );
+  }
   return (
     <>
-      <div className="flex items-center gap-3 text-xs text-muted before:grow before:border-t after:grow after:border-t">
-        {texts.or}
-      </div>
-      <Button
-        onClick={() => {
-          const options = { redirectTo: landing(next) };
-          void auth().signInWithOAuth({ provider: "github", options });
-        }}
-      >
-        <GithubMark />
-        {texts.github}
-      </Button>
+      {hasProvider && (
+        <div className="flex flex-col gap-3">
+          {oidcName !== null && <Button onClick={() => leaveFor("oidc")}>{texts.continueWith(oidcName)}</Button>}
+          {hasGithub && (
+            <Button onClick={() => leaveFor("github")}>
+              <GithubMark />
+              {texts.github}
+            </Button>
+          )}
+        </div>
+      )}
+      {hasProvider && hasPasswords && (
+        <div className="flex items-center gap-3 text-xs text-muted before:grow before:border-t after:grow after:border-t">
+          {texts.or}
+        </div>
+      )}
+      {hasPasswords ? (
+        <PasswordForm next={next} onForgotten={onForgotten} />
+      ) : (
+        <Button kind="quiet" onClick={() => setAdminRecovery(true)}>
+          {texts.adminRecovery}
+        </Button>
+      )}
     </>
   );
 }

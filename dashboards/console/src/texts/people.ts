@@ -5,6 +5,7 @@ export const texts = {
   role: "Role",
   roles: { admin: "Admin", supervisor: "Supervisor", viewer: "Viewer" } as Record<string, string>,
   noRole: "No role",
+  defaultRole: "Role in default",
   roleHints: {
     viewer: "can view everything except secrets",
     supervisor: "can also manage tasks, agents and budgets, and approve requests",
@@ -61,6 +62,26 @@ export const texts = {
   withdrawBody: "Their invitation link stops working.",
   removed: (email: string) => `${email} removed`,
   notYourself: "Only another admin can remove you.",
+
+  suspend: "Suspend",
+  suspendTitle: (email: string) => `Suspend ${email}?`,
+  suspendBody: "They are signed out immediately. They cannot sign in or use their personal keys until you unsuspend them.",
+  suspendAction: "Suspend user",
+  suspendYourself: "Only another admin can suspend you.",
+  suspended: "Suspended",
+  unsuspend: "Unsuspend",
+  unsuspended: (email: string) => `${email} can sign in again`,
+
+  groups: "Groups",
+  groupsHint: "Groups of your identity provider grant these roles at each sign-in. A role that was set by hand stays as it is.",
+  addGroup: "Add group",
+  group: "Group",
+  groupHint: "Exactly as the provider sends it. Entra sends the group's object ID.",
+  groupMissing: "Enter the group.",
+  project: "Project",
+  grants: (role: string, project: string) => `${role} in ${project}`,
+  removeGroup: (group: string, project: string) => `Remove ${group} from ${project}`,
+  removeGroupBody: "Its users lose this role at their next sign-in.",
 
   keysTitle: (count: number, email: string) =>
     `Rotate ${count === 1 ? "1 key" : `${count} keys`} created by ${email}`,

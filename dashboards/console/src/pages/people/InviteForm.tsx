@@ -2,7 +2,7 @@ import { useState } from "react";
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/people";
 import { Field, FormDialog, Input, Select, toast, useForm } from "@/ui";
-import { roleOptions } from "./roles";
+import { roleOptions, useRoleLabel } from "./roles";
 import { Unmailed } from "./Unmailed";
 
 type Role = Schemas["AppRole"];
@@ -17,6 +17,7 @@ const nobody: Invited = { email: "", role: "viewer" };
 /** Invites somebody. Where no mail is sent, it says how they get their link. */
 export function InviteForm({ onClose }: { onClose: () => void }) {
   const [unmailed, setUnmailed] = useState<Invited | null>(null);
+  const roleLabel = useRoleLabel();
   const form = useForm({
     initial: nobody,
     check: ({ email }) => ({
@@ -50,7 +51,7 @@ export function InviteForm({ onClose }: { onClose: () => void }) {
       <Field form={form} name="email" label={texts.address}>
         {(bind) => <Input {...bind} type="email" autoFocus maxLength={320} />}
       </Field>
-      <Field form={form} name="role" label={texts.role}>
+      <Field form={form} name="role" label={roleLabel}>
         {(bind) => <Select {...bind} options={roleOptions} />}
       </Field>
     </FormDialog>

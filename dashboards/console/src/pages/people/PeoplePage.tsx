@@ -1,30 +1,35 @@
 import { UserPlus } from "lucide-react";
-import { useState } from "react";
+import { useMemo, useState } from "react";
 import { useCan } from "@/api";
+import { useSignInMethods } from "@/api/sign-in-methods";
 import { Page, useCommands } from "@/app";
 import { type RowOf, useList } from "@/live";
 import { texts } from "@/texts/people";
 import { Badge, Button, type Column, DataTable, EmptyState, Mark, Time } from "@/ui";
+import { Groups } from "./Groups";
 import { InviteForm } from "./InviteForm";
+import { useRoleLabel } from "./roles";
 import { You } from "./You";
 
 type Person = RowOf<"/api/users">;
 
 export default function PeoplePage() {
   const can = useCan();
+  const { oidcName } = useSignInMethods();
   const [isInviting, setInviting] = useState(false);
   const invite = () => setInviting(true);
-  useCommands([{ title: texts.invite, keys: "c", needs: "admin", run: invite }]);
+  useCommands([{ title: texts.invite, keys: "c", needs: "installation", run: invite }]);
   return (
     <Page
       title={texts.title}
       actions={
-        <Button kind="primary" icon={UserPlus} needs="admin" keys="c" onClick={invite}>
+        <Button kind="primary" icon={UserPlus} needs="installation" keys="c" onClick={invite}>
           {texts.invite}
         </Button>
       }
     >
       <You />
+      {can("installation") && oidcName !== null && <Groups />}
       {can("supervisor") && <People invite={invite} />}
       {isInviting && <InviteForm onClose={() => setInviting(false)} />}
     </Page>
@@ -33,19 +38,21 @@ export default function PeoplePage() {
 
 function People({ invite }: { invite: () => void }) {
   const people = useList("/api/users");
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
+  const header = useRoleLabel();
+  const all = useMemo(() => columns.map((it) => (it.id === "role" ? { ...it, header } : it)), [header]);
   return (
     <DataTable
       list={people}
       // Only admins are told the rest.
-      columns={isAdmin ? columns : columns.slice(0, 2)}
+      columns={isAdmin ? all : columns.slice(0, 2)}
       opens="person"
       label={texts.title}
       empty={
         <EmptyState
           title={texts.none}
           action={
-            <Button icon={UserPlus} needs="admin" onClick={invite}>
+            <Button icon={UserPlus} needs="installation" onClick={invite}>
               {texts.invite}
             </Button>
           }
@@ -95,7 +102,8 @@ const columns: Column<Person>[] = [
     align: "right",
     phone: "detail",
     sort: ({ last_sign_in_at }) => last_sign_in_at,
-    cell: ({ invited_until, last_sign_in_at }) => {
+    cell: ({ invited_until, last_sign_in_at, suspended_at }) => {
+      if (suspended_at) return <Mark state="off" label={texts.suspended} />;
       if (invited_until) return <Mark state="waiting" label={texts.invited} />;
       if (last_sign_in_at) return <Time at={last_sign_in_at} />;
       return <span className="text-muted">{texts.never}</span>;

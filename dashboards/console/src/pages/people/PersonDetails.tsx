@@ -4,7 +4,7 @@ import { Details, type DetailsProps, PageLink, Section, useCommands } from "@/ap
 import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
 import { Badge, Button, Callout, KeyValues, Select, ShortId, Time } from "@/ui";
-import { roleOptions } from "./roles";
+import { roleOptions, useRoleLabel } from "./roles";
 import { usePersonActions } from "./use-person-actions";
 
 type Person = RowOf<"/api/users">;
@@ -32,24 +32,29 @@ export default function PersonDetails({ id }: DetailsProps) {
 
 function Actions({ person }: { person: Person }) {
   const isMe = useMe()?.id === person.id;
-  const { remove, inviteAgain, isBusy, dialog } = usePersonActions(person);
+  const { remove, inviteAgain, toggleSuspension, isBusy, dialog } = usePersonActions(person);
   const isInvited = !!person.invited_until;
   const word = isInvited ? texts.withdraw : texts.remove;
   useCommands([
-    !isMe && { title: word, needs: "admin", run: remove },
-    isInvited && { title: texts.inviteAgain, needs: "admin", run: inviteAgain },
+    !isMe && { title: word, needs: "installation", run: remove },
+    isInvited && { title: texts.inviteAgain, needs: "installation", run: inviteAgain },
   ]);
   return (
     <>
       {isInvited && (
-        <Button size="sm" needs="admin" isBusy={isBusy} onClick={inviteAgain}>
+        <Button size="sm" needs="installation" isBusy={isBusy} onClick={inviteAgain}>
           {texts.inviteAgain}
+        </Button>
+      )}
+      {!isInvited && (
+        <Button size="sm" needs="installation" isBusy={isBusy} blocked={isMe && texts.suspendYourself} onClick={toggleSuspension}>
+          {person.suspended_at ? texts.unsuspend : texts.suspend}
         </Button>
       )}
       <Button
         size="sm"
         icon={Trash2}
-        needs="admin"
+        needs="installation"
         isBusy={isBusy}
         blocked={isMe && texts.notYourself}
         onClick={remove}
@@ -63,16 +68,17 @@ function Actions({ person }: { person: Person }) {
 
 function Role({ person }: { person: Person }) {
   const isMe = useMe()?.id === person.id;
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
   const { setRole, isBusy, dialog } = usePersonActions(person);
+  const roleLabel = useRoleLabel();
   if (!isAdmin) return null;
-  // An invitation without a role would be one to nothing.
-  const options = person.invited_until ? roleOptions : [none, ...roleOptions];
+  // An invitation's role can be changed, but not removed.
+  const options = person.invited_until && person.role ? roleOptions : [none, ...roleOptions];
   return (
-    <Section title={texts.role}>
+    <Section title={roleLabel}>
       <div className="max-w-80">
         <Select
-          label={texts.role}
+          label={roleLabel}
           options={options}
           value={person.role ?? "none"}
           disabled={isMe || isBusy}
@@ -86,8 +92,8 @@ function Role({ person }: { person: Person }) {
 }
 
 function About({ person }: { person: Person }) {
-  const isAdmin = useCan()("admin");
-  const { id, known_at, invited_until, last_sign_in_at } = person;
+  const isAdmin = useCan()("installation");
+  const { id, known_at, invited_until, last_sign_in_at, suspended_at } = person;
   return (
     <>
       {invited_until && (
@@ -103,6 +109,7 @@ function About({ person }: { person: Person }) {
       <KeyValues
         items={[
           isAdmin && !invited_until && [texts.since, <Time key="seen" at={last_sign_in_at} />],
+          !!suspended_at && [texts.suspended, <Time key="suspended" at={suspended_at} />],
           known_at.length > 0 && [
             texts.knownAt,
             <span key="known" className="flex gap-1">

@@ -4,7 +4,7 @@ import { Button, Code, devartCommand, Dialog } from "@/ui";
 
 interface UnmailedProps {
   email: string;
-  role: Schemas["AppRole"];
+  role: Schemas["AppRole"] | null;
   onClose: () => void;
 }
 
@@ -22,7 +22,7 @@ export function Unmailed({ email, role, onClose }: UnmailedProps) {
         </Button>
       }
     >
-      <Code text={devartCommand("user", "invite", email, "--role", role)} />
+      <Code text={devartCommand("user", "invite", email, "--role", role ?? "none")} />
     </Dialog>
   );
 }

@@ -1,3 +1,4 @@
+import { useCan, useProjects } from "@/api";
 import { texts } from "@/texts/people";
 
 /** What people can be, the least first. */
@@ -6,3 +7,9 @@ export const roleOptions = (["viewer", "supervisor", "admin"] as const).map((val
   label: texts.roles[value] ?? value,
   detail: texts.roleHints[value],
 }));
+
+/** Admins of the installation see and set the role in `default` here, whatever the current project. */
+export function useRoleLabel(): string {
+  const isAdmin = useCan()("installation");
+  return useProjects().length > 1 && isAdmin ? texts.defaultRole : texts.role;
+}

@@ -14,7 +14,7 @@ type Role = Schemas["AppRole"];
 const touches = ["users", "me"];
 
 /** What admins can do about somebody, with what is to be done afterwards. */
-export function usePersonActions({ id, email, role, invited_until }: Person) {
+export function usePersonActions({ id, email, role, invited_until, suspended_at }: Person) {
   const confirm = useConfirm();
   const { current, close } = useOpen();
   const [keys, setKeys] = useState<GivenKey[]>([]);
@@ -33,7 +33,7 @@ export function usePersonActions({ id, email, role, invited_until }: Person) {
     },
   });
   const invite = useAction({
-    run: (_, key) => api.post("/api/users", { body: { email, role: role ?? "viewer" }, key }),
+    run: (_, key) => api.post("/api/users", { body: { email, role }, key }),
     touches,
     done: texts.sent(email),
     onDone: ({ is_mailed }) => setUnmailed(!is_mailed),
@@ -48,6 +48,21 @@ export function usePersonActions({ id, email, role, invited_until }: Person) {
       if (answer.keys.length === 0) leave();
     },
   });
+  const suspend = useAction({
+    run: (_, key) => api.put("/api/users/{id}/suspension", { path: { id }, key }),
+    touches,
+    onDone: (response) => setKeys(response.keys),
+  });
+  const unsuspend = useAction({
+    run: (_, key) => api.delete("/api/users/{id}/suspension", { path: { id }, key }),
+    touches,
+    done: texts.unsuspended(email),
+  });
+  const toggleSuspension = async () => {
+    const question = { title: texts.suspendTitle(email), body: texts.suspendBody, action: texts.suspendAction };
+    if (suspended_at) unsuspend.start();
+    else if (await confirm(question)) suspend.start();
+  };
   const ask = async () => {
     const sure = await confirm({
       title: invited_until ? texts.withdrawTitle(email) : texts.removeTitle(email),
@@ -69,12 +84,13 @@ export function usePersonActions({ id, email, role, invited_until }: Person) {
         />
       )}
       {isUnmailed && (
-        <Unmailed email={email} role={role ?? "viewer"} onClose={() => setUnmailed(false)} />
+        <Unmailed email={email} role={role} onClose={() => setUnmailed(false)} />
       )}
     </>
   );
   return {
-    isBusy: set.isBusy || invite.isBusy || remove.isBusy,
+    isBusy: set.isBusy || invite.isBusy || remove.isBusy || suspend.isBusy || unsuspend.isBusy,
+    toggleSuspension: () => void toggleSuspension(),
     setRole: set.start,
     inviteAgain: () => invite.start(),
     remove: () => void ask(),
