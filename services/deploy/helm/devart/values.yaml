@@ -79,6 +79,8 @@ defaults:
   existingSecret: ""
 
 services:
+  # For single sign-on, set API_OIDC_ISSUER and API_OIDC_CLIENT_ID in env, and
+  # API_OIDC_CLIENT_SECRET in existingSecret.
   api:
     enabled: true
     replicas: 2
