@@ -15,9 +15,9 @@ async fn two_projects_import_a_document_of_the_same_name() -> Result<()> {
     let db = Database::create().await?;
     let (mut a, mut b) = two_teams(&db).await?;
     let folder = Folder::new()?;
-    let docs = folder.path("docs");
+    let docs = folder.path("manual");
     for name in ["a", "b"] {
-        folder.write("docs/policy.md", format!("Refunds in {name}"))?;
+        folder.write("manual/policy.md", format!("Refunds in {name}"))?;
         devart(
             &db.url(),
             &["--project", name, "knowledge", "import", &docs],
