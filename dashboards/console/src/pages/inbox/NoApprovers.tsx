@@ -5,7 +5,7 @@ import { Button, Callout, useAction } from "@/ui";
 
 /** For the user's own request when too few others can approve it. Admins can allow self-approval here. */
 export function NoApprovers({ quorum }: { quorum: number }) {
-  const isAdmin = useCan()("admin");
+  const isAdmin = useCan()("installation");
   const allow = useAction({
     run: (_, key) =>
       api.put("/api/settings/{key}", { path: { key: "self_approval" }, body: { value: true }, key }),
