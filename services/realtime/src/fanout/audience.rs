@@ -9,7 +9,7 @@ use super::record::Eyes;
 use super::row_security::{Judge, MOST_TRIES, Unjudged, projected};
 use super::{Fanout, filter_queries};
 use crate::filter::{Answers, Asked};
-use crate::pgoutput::{Change, Row};
+use crate::pgoutput::{Change, Row, Value};
 use crate::protocol::{Happening, Serializer};
 use crate::queue::Frame;
 use crate::registry::{Channel, Follows};
@@ -275,6 +275,10 @@ impl<'a> Audience<'a> {
         };
         match &told.change {
             Change::Insert(new) => sees(new)?.then_some((Happening::Insert, Shown::Whole)),
+            // Only the key is replicated. A deleted task's project is added for the policies alone.
+            Change::Delete(old) if self.table.is_tasks() && old.contains(&Value::Unknown) => {
+                sees(old)?.then_some((Happening::Delete, Shown::Gone))
+            }
             Change::Delete(old) => sees(old)?.then_some((Happening::Delete, Shown::Whole)),
             Change::Update { old, new } => match (sees(new)?, old.as_ref().and_then(sees)) {
                 (true, Some(true)) => Some((Happening::Update, Shown::Whole)),

@@ -63,6 +63,11 @@ impl Table {
         }
     }
 
+    /// Whether this is `devart.tasks`.
+    pub fn is_tasks(&self) -> bool {
+        self.relation.schema == "devart" && self.relation.name == "tasks"
+    }
+
     /// The place of a column.
     pub fn place(&self, column: &str) -> Option<usize> {
         self.places.get(column).copied()

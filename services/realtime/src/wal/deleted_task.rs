@@ -24,10 +24,8 @@ impl DeletedTask {
     /// Adds the project to the old row, if this change deletes a task.
     pub fn complete(&mut self, told: &mut Told) {
         let project = self.0.take();
-        let relation = &told.table.relation;
         if let Change::Delete(old) = &mut told.change
-            && relation.schema == "devart"
-            && relation.name == "tasks"
+            && told.table.is_tasks()
             && let Some(place) = told.table.place("project_id")
             && old.get(place) == Some(&Value::Unknown)
         {
