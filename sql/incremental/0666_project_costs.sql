@@ -23,6 +23,8 @@ alter table devart_private.task_cost_days
     drop constraint task_cost_days_pkey,
     add primary key (project_id, day, kind, bucket);
 
+-- The default of its last argument has the table's row type. 650_outliers.sql creates it again.
+drop function if exists devart_private.judge_costs;
 alter table devart_private.task_totals
     add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
 drop index devart_private.task_totals_live_idx, devart_private.task_totals_kind_idx;

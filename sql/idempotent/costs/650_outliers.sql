@@ -1,9 +1,7 @@
 -- Tasks that cost far more than others of their kind in their project. What is usual is native:
 -- pg_devart/core/src/outlier.rs.
 
-drop function if exists
-    devart_private.ended_costs(text, devart_private.task_totals[]),
-    devart_private.judge_costs(text, boolean, devart_private.task_totals[]);
+drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
 
 -- What tasks of a kind have cost that ended in the last 30 days, the latest 10,000. p_live: those
 -- of which the totals do not know yet how they ended, or all that they cost.
@@ -30,7 +28,7 @@ $$;
 -- unflagged stays so. Fewer than 20 say nothing yet, and are judged when there are more. Returns
 -- how many are new.
 create or replace function devart_private.judge_costs(
-    p_project_id uuid, p_kind text, p_all boolean, p_live devart_private.task_totals[] default '{}'
+    p_project_id uuid, p_kind text, p_all boolean, p_live devart_private.task_totals[]
 )
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -138,7 +136,7 @@ begin
     if not found then
         return 0;
     end if;
-    select sum(devart_private.judge_costs(k.project_id, k.kind, false)) into v_count
+    select sum(devart_private.judge_costs(k.project_id, k.kind, false, '{}')) into v_count
     from (
         select n.project_id, n.kind
         from (
@@ -186,7 +184,9 @@ begin
         union
         select l.kind from unnest(v_live) l
     ) k;
-    perform devart_private.mark_flagged(100000);
+    perform devart_private.do_rows('mark_flagged_tasks', array(
+        select f.task_id from devart.task_flags f
+        where f.project_id = v_project_id and not f.is_marked order by f.task_id limit 100000));
     return coalesce(v_count, 0);
 end
 $$;

@@ -22,10 +22,11 @@ $$;
 create or replace function devart_private.serves(
     p_service devart.service_registry, p_project_id uuid
 )
-returns boolean language sql immutable parallel safe
-return case when p_service.shared
-    then p_service.shared_with is null or p_project_id = any (p_service.shared_with)
-    else p_service.project_id = p_project_id end;
+returns boolean language sql immutable parallel safe as $$
+    select case when p_service.shared
+        then p_service.shared_with is null or p_project_id = any (p_service.shared_with)
+        else p_service.project_id = p_project_id end
+$$;
 
 create or replace function devart_private.service_usable(p_service_id uuid, p_project_id uuid)
 returns boolean language plpgsql stable

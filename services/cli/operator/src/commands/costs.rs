@@ -75,7 +75,9 @@ const TABLES: [Table; 4] = [
                 coalesce(case when days_known >= 1 then expected_usd::text end, '-'),
                 coalesce(give_or_take_usd::text, '-'),
                 coalesce(to_char(window_end at time zone 'UTC', 'YYYY-MM-DD HH24:MI'), 'never')]
-            from devart.spending_forecast
+            from (
+                select * from devart.spending_forecast
+                where devart_private.service_usable(service_id, devart.current_project())) f
             where $1 > 0 and (spent_usd > 0 or expected_usd > 0)
             order by coalesce(expected_usd, spent_usd) desc limit 50",
     },
@@ -87,7 +89,8 @@ const TABLES: [Table; 4] = [
             select array[
                 task_id::text, kind, cost_usd::text, usual_usd::text]
             from devart.task_flags
-            where ended_at is null and flagged_at > now() - $1 * interval '1 day'
+            where project_id = (select devart.current_project())
+              and ended_at is null and flagged_at > now() - $1 * interval '1 day'
             order by flagged_at desc limit 20",
     },
 ];
