@@ -1,5 +1,20 @@
 -- Builds the sweep's statements from the catalog, and runs each in a subtransaction.
 
+-- Models are shared by all projects unless they are limited. These are limited to B, the only
+-- project with tasks so far.
+select devart.share_service(s.id, true, array(
+    select p.name from devart.projects p where p.id in (select project_id from devart.tasks)))
+from devart.service_registry s where s.shared;
+
+-- The users so far are B's members.
+with moved as (
+    delete from devart.user_roles r using devart.tasks t
+    where t.project_id <> devart.default_project()
+    returning t.project_id, r.user_id, r.role
+)
+insert into devart.project_members (project_id, user_id, role) table moved;
+select devart_private.enable_topic('github.redelivery');
+
 create schema sweep;
 create table sweep.own (agent_id uuid, id uuid, lease_token uuid);
 create table sweep.statements (target text, statement text, is_volatile boolean);
@@ -9,7 +24,9 @@ create table sweep.baseline (counts text[]);
 -- These show what belongs to the installation, of which the database with B has more. Their results
 -- are searched for B's ids instead of being compared.
 create table sweep.shared (target text);
-insert into sweep.shared select regexp_split_to_table('settings system_settings', '\s+');
+insert into sweep.shared select regexp_split_to_table(
+    'health install_item marketplace marketplace_items search_marketplace set_item_status settings
+    system_settings', '\s+');
 
 grant usage on schema sweep to public;
 grant select on all tables in schema sweep to public;
@@ -130,11 +147,12 @@ begin
 end
 $$;
 
--- Masks what differs between any two runs: ids, keys and times.
+-- Masks what differs between any two runs: ids, keys and times. Sequence numbers are shared by all
+-- projects.
 create function sweep.masked(t text) returns text language sql immutable
 return regexp_replace(t,
     '[0-9a-f]{8}-[0-9a-f-]{27}|\d{4}-\d\d-\d\d[ T][\d:.+]+|\d\d:\d\d:\d\d(\.\d+)?'
-    '|\m(?=\w*\d)\w{12,}', '*', 'g');
+    '|[0-9a-f]{32,}|"id": \d+|"(\w*key_id|api_key|code|prefix|row_id|secret)": "[^"]*"', '*', 'g');
 
 create function sweep.run() returns table (target text, statement text, outcome text)
 language plpgsql set jit = off as $$
