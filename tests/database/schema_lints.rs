@@ -178,6 +178,11 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
+        "devart.create_slack_link_code devart.set_slack_channel devart.slack_status devart.unlink_slack",
+        "Slack links and channels are in private tables",
+    ),
+    (
+        DEFINER,
         "devart.create_telegram_link_code devart.has_telegram_link devart.unlink_telegram",
         "people link themselves; nobody may read or write links",
     ),

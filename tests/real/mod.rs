@@ -8,4 +8,5 @@ mod frameworks;
 mod gateway;
 mod llama;
 mod mcp;
+mod phoenix;
 mod rabbitmq;

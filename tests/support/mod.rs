@@ -73,6 +73,7 @@ pub mod sandboxes;
 pub mod secrets;
 pub mod snapshot;
 pub mod sources;
+pub mod statements;
 pub mod still_works;
 pub mod telegram;
 pub mod tls;

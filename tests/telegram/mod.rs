@@ -7,6 +7,7 @@ mod commands;
 mod delivery;
 mod docs;
 mod links;
+mod projects;
 mod rate;
 mod refusals;
 mod reminders;

@@ -210,7 +210,7 @@ async fn rpc(client: &Http, server: &str, method: &str, params: Value) -> Result
 }
 
 /// Calls `SERVER/TOOL` and returns its text, which begins with "Error: " for a tool error.
-async fn call(client: &Http, tool: &str, arguments: Value) -> Result<String> {
+pub async fn call(client: &Http, tool: &str, arguments: Value) -> Result<String> {
     let (server, name) = tool.split_once('/').context("SERVER/TOOL")?;
     let params = json!({"name": name, "arguments": arguments});
     let response = rpc(client, server, "tools/call", params).await?;

@@ -15,6 +15,7 @@ mod markdown_v2;
 pub mod openai;
 pub mod provider;
 mod server;
+pub mod slack;
 pub mod telegram;
 
 use std::pin::Pin;

@@ -95,6 +95,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::short_ids::router())
         .merge(routes::outbox::router())
         .merge(routes::telegram::router())
+        .merge(routes::slack::router())
         .merge(routes::published_keys::router())
         .merge(routes::realtime::router())
         .merge(routes::postgrest::router())
@@ -295,6 +296,9 @@ mod tests {
             ("/api/outbox/replay", "post"),
             ("/api/outbox/purge", "post"),
             ("/api/me/telegram-link", "post delete"),
+            ("/api/me/slack-link", "post delete"),
+            ("/api/slack", "get"),
+            ("/api/slack/channel", "put delete"),
             ("/auth/v1/token", "post"),
             ("/auth/v1/.well-known/jwks.json", "get"),
             ("/auth/v1/user", "get put"),

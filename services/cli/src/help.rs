@@ -77,6 +77,7 @@ const JOBS: &[(&str, &[&str])] = &[
         &[
             "webhook add https://example.org/hook --event task.done",
             "github rules set 'my-org/*' --workflow code-review",
+            "slack connect C0123456789",
             "telegram link ada@example.org",
             "outbox list --topic github.comment",
         ],

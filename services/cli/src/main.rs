@@ -14,8 +14,8 @@ use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, backup, budget, call, costs, github, group, key, knowledge, login,
     marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
-    service_account, settings, stop, task, telegram, token, tool, user, webhook, whoami, why,
-    workflow,
+    service_account, settings, slack, stop, task, telegram, token, tool, user, webhook, whoami,
+    why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -137,6 +137,9 @@ enum Command {
     /// Link users to their Telegram accounts
     #[command(subcommand)]
     Telegram(telegram::Telegram),
+    /// Connect a project to a Slack channel, and link your account
+    #[command(subcommand)]
+    Slack(slack::Slack),
     /// List pending approvals
     Inbox(approval::Inbox),
     /// Approve a request
@@ -249,6 +252,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Settings { command, format } => settings::run(command, format).await,
         Command::Webhook(command) => webhook::run(command).await,
         Command::Github(command) => github::run(command).await,
+        Command::Slack(it) => slack::run(it).await,
         Command::Telegram(it) => telegram::run(&it).await,
         Command::Inbox(it) => approval::inbox(&it).await,
         Command::Approve(it) => approval::approve(&it).await,

@@ -204,6 +204,7 @@ fn stop_headline(alert: &StopAlert) -> Text {
     };
     let text = Text::default().plain(sign);
     let text = match (&alert.name, alert.scope_id) {
+        (Some(name), None) => text.plain("The project ").bold(name).plain(" is "),
         (Some(name), _) => text
             .plain(format!("The {} ", alert.scope.name()))
             .bold(name)

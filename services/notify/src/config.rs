@@ -4,6 +4,8 @@ use clap::Parser;
 use devart_kit::sidecar::SidecarArgs;
 
 use crate::links::Links;
+use crate::slack::SlackArgs;
+use crate::traces::TraceArgs;
 
 /// Sends webhooks, Slack messages and traces.
 #[derive(Debug, Clone, Parser)]
@@ -21,6 +23,12 @@ pub struct Config {
     /// Private networks that webhooks may be sent to, comma-separated, such as 10.1.0.0/16.
     #[arg(long, env = "WEBHOOK_ALLOWED_NETWORKS", default_value = "")]
     pub webhook_allowed_networks: String,
+
+    #[command(flatten)]
+    pub slack: SlackArgs,
+
+    #[command(flatten)]
+    pub traces: TraceArgs,
 
     #[command(flatten)]
     pub sidecar: SidecarArgs,

@@ -3,6 +3,10 @@
 
 pub mod config;
 pub mod links;
+mod retry_after;
+pub mod slack;
+mod topics;
+pub mod traces;
 pub mod webhooks;
 
 use std::sync::Arc;
@@ -28,6 +32,10 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     // Readiness depends only on the database: one receiver's outage is not the service's.
     let ready: ReadyCheck = Arc::new(|| Box::pin(async { None }));
     let _endpoint = sidecar.open(ready).await?;
-    tokio::try_join!(webhooks::run(config, &sidecar))?;
+    tokio::try_join!(
+        webhooks::run(config, &sidecar),
+        slack::run(config, &sidecar),
+        traces::run(config, &sidecar)
+    )?;
     Ok(())
 }

@@ -172,6 +172,7 @@ impl Answer {
 impl Stopped {
     fn described(&self, text: Text) -> Text {
         let text = match (&self.name, self.scope_id) {
+            (Some(name), None) => text.plain("the project ").bold(name).plain(" is stopped"),
             (Some(name), _) => text
                 .plain(format!("{} ", self.scope.name()))
                 .bold(&one_line(name, LONGEST_LISTED)),

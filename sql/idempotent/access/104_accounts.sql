@@ -120,6 +120,7 @@ set search_path = pg_catalog, pg_temp as $$
         select lower(u.email) from auth.users u where u.id = p_user_id);
     delete from devart_private.sign_in_codes c where c.user_id = p_user_id;
     delete from devart_private.telegram_link_codes c where c.user_id = p_user_id;
+    delete from devart_private.slack_link_codes c where c.user_id = p_user_id;
 $$;
 
 -- Gives an account another password (Argon2id in PHC format). Whoever had the old one is out with
@@ -137,6 +138,7 @@ begin
     perform devart_private.end_sessions(p_user_id, p_session_id, 'others');
     perform devart_private.withdraw_links(p_user_id);
     delete from devart_private.telegram_links l where l.user_id = p_user_id;
+    delete from devart_private.slack_links l where l.user_id = p_user_id;
 end
 $$;
 
@@ -302,6 +304,8 @@ set search_path = pg_catalog, pg_temp as $$
             when i.identity_data -> 'groups_omitted' = 'true' then 'SSO (groups not sent)'
             else 'SSO' end
         from devart_private.identities i where i.user_id = u.id
+        union all
+        select 'Slack' from devart_private.slack_links l where l.user_id = u.id
         union all
         select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)
     from auth.users u left join devart.user_roles r on r.user_id = u.id

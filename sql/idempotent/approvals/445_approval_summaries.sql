@@ -87,6 +87,8 @@ begin
     end if;
     return jsonb_build_object(
         'subject', p_approval.subject, 'subject_id', p_approval.subject_id,
+        'project', (select nullif(p.name, 'default') from devart.projects p
+                    where p.id = p_approval.project_id),
         'status', v_status, 'is_open', v_status = 'PENDING',
         'state', format('%s %s', v_status, v_votes),
         'quorum', p_approval.quorum, 'votes', v_votes,

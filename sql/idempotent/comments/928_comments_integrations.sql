@@ -30,6 +30,14 @@ comment on function devart.redeliver_github is
     'Asks GitHub to send a webhook delivery again. For supervisors.';
 comment on function devart.verify_github_signature is
     'Checks an X-Hub-Signature-256 header against a body and a secret, in constant time.';
+comment on function devart.create_slack_link_code is
+    'Returns a single-use code that links a Slack user to the caller''s account.';
+comment on function devart.unlink_slack is
+    'Removes the caller''s Slack link, and returns whether there was one.';
+comment on function devart.set_slack_channel is
+    'Sets the ID of the current project''s Slack channel. Null removes it. Admins only.';
+comment on function devart.slack_status is
+    'Returns whether Slack is set up, the project''s channel, and whether the caller is linked.';
 comment on function devart.create_telegram_link_code is
     'Returns a single-use code that links a Telegram user to the caller''s account. Operators '
     'name the account.';

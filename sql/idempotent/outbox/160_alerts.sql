@@ -22,6 +22,8 @@ set search_path = pg_catalog, pg_temp as $$
             devart_private.setting('outbox_topics'),
             '$[0 to 99] ? (@ like_regex "^[a-z][a-z0-9_]{0,30}[.]alert$")') e
     ) t
+    -- Telegram's shared chats belong to "default" (723_telegram_projects.sql).
+    where t.topic <> 'telegram.alert' or p_project_id = devart.default_project()
 $$;
 
 -- Forgets at most p_limit alerts that are older than 30 days. Returns how many.

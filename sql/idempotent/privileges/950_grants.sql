@@ -146,6 +146,8 @@ grant execute on function
     devart.pause(text, uuid, text), devart.resume(text, uuid),
     devart.create_telegram_link_code(uuid), devart.unlink_telegram(uuid),
     devart.has_telegram_link(),
+    devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
+    devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
     devart.trigger_workflow(uuid, jsonb, text), devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
@@ -312,6 +314,16 @@ grant execute on function
     devart_private.outdated_telegram_questions(uuid),
     devart_private.telegram_question_shown(bigint, bigint, jsonb)
     to devart_bridge_telegram;
+
+-- Slack and traces
+grant execute on function
+    devart_private.unregister_topic(text),
+    devart_private.slack_request(uuid, text),
+    devart_private.slack_request_shown(uuid, text, text, text),
+    devart_private.link_slack_user(text, text), devart_private.unlink_slack_user(text),
+    devart_private.decide_by_slack(text, uuid, text, text, text),
+    devart_private.trace_spans(text, uuid, bigint, boolean)
+    to devart_bridge_notify;
 
 -- Admins manage webhooks, and devart-notify sends them
 grant execute on function

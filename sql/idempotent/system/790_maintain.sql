@@ -309,6 +309,7 @@ begin
         return devart_private.forget_old_alerts(1000) + devart_private.forget_old_webhooks(5000);
     when 'outside_work_forgotten' then return devart_private.forget_outside_work(1000);
     when 'starts_forgotten' then return devart_private.forget_old_starts(1000);
+    when 'traces_dropped' then return devart_private.trim_trace_backlog();
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();
     when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
     when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
@@ -346,7 +347,7 @@ declare
         'titles_indexed', 'estimates_reckoned', 'charges_added_up', 'days_recounted',
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
-        'holds_forgotten', 'model_calls_forgotten',
+        'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',

@@ -30,11 +30,12 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_caller uuid := devart.my_user_id();
 begin
-    if not devart_private.sees_all() or devart.my_account_id() is not null then
+    if not devart_private.sees_project(devart.current_project())
+       or devart.my_account_id() is not null then
         raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     if p_user_id is distinct from v_caller and p_user_id is not null then
-        perform devart_private.require_admin();
+        perform devart_private.require_installation_admin();
     end if;
     if coalesce(p_user_id, v_caller) is null then
         perform devart_private.refuse_argument(
@@ -61,7 +62,7 @@ begin
     if devart_private.is_api_caller() and v_user_id is distinct from devart.my_user_id() then
         raise exception 'users may link only their own account' using errcode = '42501';
     end if;
-    if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
+    if devart_private.role_in(devart_private.home_project(v_user_id), v_user_id) is null then
         perform devart_private.refuse_argument(
             'user_id', format('User %s does not exist or has no role.', v_user_id), 'P0002');
     end if;

@@ -24,10 +24,12 @@ set search_path = pg_catalog, pg_temp as $$
                 select coalesce(jsonb_agg(s), '[]') from (
                     select s.scope, s.scope_id, s.reason,
                         case s.scope
+                            when 'all' then
+                                (select p.name from devart.projects p where p.id = s.project_id)
                             when 'agent' then
                                 (select a.name from devart.agents a where a.id = s.scope_id)
                             when 'service' then
-                                (select r.name from devart.service_registry r
+                                (select r.name from devart.service_status r
                                  where r.id = s.scope_id)
                             when 'task' then
                                 (select t.title from devart.tasks t where t.id = s.scope_id)
@@ -118,34 +120,16 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart_private.telegram_questions;
-    v_decided jsonb;
+    v_approval devart.approvals;
 begin
     v_question := devart_private.question_of_telegram(p_arguments);
-    if p_arguments ->> 'decision' = 'approve' and not (
-        select (devart_private.approval_in_words(a) ->> 'is_whole')::boolean
-        from devart.approvals a where a.id = v_question.approval_id
-    ) then
-        raise exception using errcode = '55000', message = format(
-            'the request is not shown in full here: review it with devart inbox %s, and '
-            'approve there',
-            v_question.approval_id);
-    end if;
-    v_decided := devart_private.as_person(p_person, $sql$
-        select jsonb_build_object(
-            'status', d.status, 'quorum', d.quorum, 'decision', $1 ->> 'decision')
-        from devart.decide_approval(
-            ($1 ->> 'approval_id')::uuid, $1 ->> 'decision', $1 ->> 'comment',
-            delegate_to => ($1 ->> 'delegate_to')::uuid) d
-        $sql$, jsonb_build_object(
-            'approval_id', v_question.approval_id, 'decision', p_arguments ->> 'decision',
-            'comment', p_arguments ->> 'comment',
-            -- Nobody learns here who has an account.
-            'delegate_to', case when p_arguments ? 'email' then coalesce(
-                devart_private.user_of(p_arguments ->> 'email'),
-                '00000000-0000-0000-0000-000000000000') end));
-    -- By a statement of its own, which sees the vote.
-    return v_decided || jsonb_build_object('votes', (
-        select count(*) from devart_private.votes_for(v_question.approval_id)));
+    select a.* into v_approval from devart.approvals a where a.id = v_question.approval_id;
+    return devart_private.decide_from_chat(
+        p_person, v_approval, p_arguments ->> 'decision', p_arguments ->> 'comment',
+        -- Nobody learns here who has an account.
+        case when p_arguments ? 'email' then coalesce(
+            devart_private.user_of(p_arguments ->> 'email'),
+            '00000000-0000-0000-0000-000000000000') end);
 end
 $$;
 
@@ -156,10 +140,17 @@ create or replace function devart_private.do_by_telegram(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform set_config('devart.project', l.chosen_project, true)
+    from devart_private.telegram_links l
+    where l.user_id = p_person and l.chosen_project is not null;
     case p_command
+    when 'project' then
+        return devart_private.choose_telegram_project(p_person, p_arguments ->> 'name');
     when 'stop' then
         return devart_private.as_person(p_person, $sql$
-            select to_jsonb(s) from devart.emergency_stop($1 ->> 'reason') s
+            select to_jsonb(s) || jsonb_build_object(
+                'name', (select p.name from devart.projects p where p.id = s.project_id))
+            from devart.emergency_stop($1 ->> 'reason') s
             $sql$, p_arguments);
     when 'pause' then
         return devart_private.as_person(p_person, $sql$
@@ -217,7 +208,8 @@ begin
             then '{"command": "hint", "did": null}'::jsonb end;
     end if;
     -- Who lost the role may still leave, to link another account.
-    if p_command <> 'unlink' and devart_private.role_of_principal('user:' || v_person) is null then
+    if p_command <> 'unlink'
+       and devart_private.role_in(devart_private.home_project(v_person), v_person) is null then
         raise exception 'your account has no role any more' using errcode = '42501';
     end if;
     return jsonb_build_object('command', p_command, 'did', devart_private.do_by_telegram(

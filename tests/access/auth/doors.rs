@@ -22,6 +22,8 @@ const BELONGINGS: &[(&str, i64, i64)] = &[
     ("saved_views", 1, 1),
     ("sessions", 1, 0),
     ("sign_in_codes", 0, 0),
+    ("slack_link_codes", 0, 0),
+    ("slack_links", 0, 0),
     ("snoozes", 1, 1),
     ("telegram_link_codes", 0, 0),
     ("telegram_links", 0, 0),
@@ -38,6 +40,8 @@ const OPEN_ALL_DOORS: &str = "
     insert into devart_private.telegram_links (telegram_user_id, user_id)
     select 1, id from auth.users;
     select devart.create_telegram_link_code(id) from auth.users;
+    insert into devart_private.slack_links select 'T1/U1', id from auth.users;
+    insert into devart_private.slack_link_codes select id, 'a', now() from auth.users;
     insert into devart_private.saved_views (user_id, page, name, query)
     select id, 'tasks', 'mine', '' from auth.users;
     insert into devart_private.snoozes (user_id, item_id, until)
@@ -46,6 +50,7 @@ const OPEN_ALL_DOORS: &str = "
 /// What lets somebody in again who has a session now.
 const FURTHER_DOORS: &[&str] = &[
     "select devart.create_telegram_link_code()",
+    "select devart.create_slack_link_code()",
     "select devart.create_service_account('another', 'supervisor')",
     "select devart.rotate_service_key(id) from devart.service_accounts",
     "select devart.create_gateway_key('another')",

@@ -313,6 +313,15 @@ pub const CALLS: &[(&str, &str)] = &[
     ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a
         join devart.tasks t on t.id = a.subject_id where t.title = 'asked in a chat'"),
     ("service_role", "select devart_private.outdated_telegram_questions(a.id) from devart.approvals a"),
+    // Slack and traces
+    ("authenticated", "select devart.set_slack_channel('C0123456789'), devart.slack_status()"),
+    ("authenticated", "select devart.create_slack_link_code(), devart.unlink_slack()"),
+    ("service_role", "select devart_private.link_slack_user('T1/U1', 'code'), devart_private.unlink_slack_user('T1/U1')"),
+    ("service_role", "select devart_private.slack_request_shown(a.id, 'C1', '1.1', '') from devart.approvals a"),
+    ("service_role", "select devart_private.slack_request(a.id, 'C1') from devart.approvals a"),
+    ("service_role", "select devart_private.decide_by_slack('T1/U1', gen_random_uuid(), '', 'approve', null)"),
+    ("service_role", "select devart_private.trace_spans('task', t.id, 0, true) from devart.tasks t"),
+    ("service_role", "select devart_private.unregister_topic('notify.trace')"),
     // exact actions and standing grants
     ("authenticated", "select devart.request_grant('command', 'ls *', 5, now() + interval '1 day', 1, '{agent}', 'why')"),
     ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a

@@ -638,6 +638,13 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.create_telegram_link_code('{agent}')",
         "-----------",
     ),
+    ("select devart.create_slack_link_code()", "-+++-------"),
+    ("select devart.unlink_slack()", "-+++-------"),
+    ("select devart.slack_status()", "-+++----++-"),
+    (
+        "select devart.set_slack_channel('C0123456789')",
+        "---+-----+-",
+    ),
     ("select devart.unlink_telegram()", "-+++-------"),
     ("select devart.has_telegram_link()", "-+++----++-"),
     ("select devart.unlink_telegram('{agent}')", "---+-------"),

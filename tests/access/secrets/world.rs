@@ -211,6 +211,7 @@ async fn register(api: &Api, admin: &Http, secrets: &mut Secrets) -> Result<()> 
             json!({"name": "new", "role": "viewer"}),
             "api_key",
         ),
+        ("/api/me/slack-link", json!({}), "code"),
         ("/api/me/telegram-link", json!({}), "code"),
     ] {
         let ask = async || {

@@ -298,6 +298,16 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ("GET", "/api/approval-grants", "", "-+++----++-"),
     ("GET", "/api/me", "", "-+++++++++-"),
     ("POST", "/api/tasks", r#"{"title": "t"}"#, "--++----++-"),
+    ("POST", "/api/me/slack-link", "{}", "-+++-------"),
+    ("DELETE", "/api/me/slack-link", "", "-+++-------"),
+    ("GET", "/api/slack", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/slack/channel",
+        r#"{"channel": "C0123456789"}"#,
+        "---+-----+-",
+    ),
+    ("DELETE", "/api/slack/channel", "", "---+-----+-"),
     ("POST", "/api/me/telegram-link", "{}", "-+++-------"),
     ("DELETE", "/api/me/telegram-link", "", "-+++-------"),
     (

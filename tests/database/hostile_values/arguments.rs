@@ -142,6 +142,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("account_id", "<account.id>"),
     ("revoke_service_key.key_id", "<account.key_id>"),
     ("role", "'viewer'"),
+    ("set_slack_channel.channel", "'C0123456789'"),
     (
         "create_telegram_link_code.user_id",
         "coalesce(devart.my_user_id(), <person.id>)",

@@ -38,6 +38,7 @@ pub mod service_accounts;
 pub mod services;
 pub mod settings;
 pub mod short_ids;
+pub mod slack;
 pub mod steps;
 pub mod stops;
 pub mod task_logs;

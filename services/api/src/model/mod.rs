@@ -43,6 +43,7 @@ pub mod service_account;
 pub mod session;
 pub mod setting;
 pub mod short_id;
+pub mod slack;
 pub mod step;
 pub mod stop;
 pub mod task;

@@ -9,8 +9,7 @@ use super::scalar::Timestamp;
 /// A single-use code.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct LinkCode {
-    /// Shown only once. The Telegram user who sends the bot `/link` with this code acts for the
-    /// account.
+    /// Shown only once. The Telegram or Slack user who sends this code acts for the account.
     #[schema(example = "7K2M-QX4T-9RAB")]
     pub code: String,
     pub expires_at: Timestamp,

@@ -23,6 +23,7 @@ pub mod service;
 pub mod service_account;
 pub mod settings;
 pub mod share;
+pub mod slack;
 pub mod stop;
 pub mod task;
 pub mod telegram;

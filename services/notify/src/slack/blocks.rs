@@ -1,0 +1,87 @@
+//! Messages and dialogs in Block Kit.
+
+use devart_messages::question::Question;
+use devart_messages::text::Text;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::links::Links;
+
+/// The request that a button or dialog is about. Slack returns it with the user's action.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Target {
+    pub approval: Uuid,
+    pub digest: String,
+    pub channel: String,
+}
+
+pub fn alert(payload: &Value, project: &str, links: &Links) -> Value {
+    let mut text = devart_messages::describe(payload);
+    if project != "default" {
+        text = text.plain("\nproject ").bold(project);
+    }
+    with_buttons(&text, vec![console_button(&links.page(project, "/"))])
+}
+
+/// An approval request. It offers Approve only if it shows all that would be approved.
+pub fn request(question: &Question, target: &Target, links: &Links) -> Value {
+    let mut text = question.describe();
+    if !question.is_open {
+        return text.slack();
+    }
+    let mut buttons = Vec::new();
+    if question.is_whole {
+        buttons.push(button("approve", "Approve", "primary", target));
+    } else {
+        text = text.plain("\nThe request is not shown in full. Approve it in the console.");
+    }
+    buttons.push(button("reject", "Reject", "danger", target));
+    let project = question.project.as_deref().unwrap_or("default");
+    let path = format!("/inbox?item={}", target.approval);
+    buttons.push(console_button(&links.page(project, &path)));
+    with_buttons(&text, buttons)
+}
+
+/// Asks for the reason that a rejection needs.
+pub fn rejection_dialog(target: &Target) -> Value {
+    json!({
+        "type": "modal", "private_metadata": json!(target).to_string(),
+        "title": plain("Reject request"), "submit": plain("Reject"), "close": plain("Cancel"),
+        "blocks": [{
+            "type": "input", "block_id": "reason", "label": plain("Reason"),
+            "element": {
+                "type": "plain_text_input", "action_id": "reason", "multiline": true,
+                "max_length": 1000,
+            },
+        }],
+    })
+}
+
+/// A reply to one user.
+pub fn reply(sentence: &str) -> Value {
+    Text::default().plain(sentence).slack()
+}
+
+fn with_buttons(text: &Text, buttons: Vec<Value>) -> Value {
+    let mut message = text.slack();
+    if let Some(blocks) = message["blocks"].as_array_mut() {
+        blocks.push(json!({"type": "actions", "elements": buttons}));
+    }
+    message
+}
+
+fn button(action: &str, label: &str, style: &str, target: &Target) -> Value {
+    json!({
+        "type": "button", "action_id": action, "text": plain(label), "style": style,
+        "value": json!(target).to_string(),
+    })
+}
+
+fn console_button(url: &str) -> Value {
+    json!({"type": "button", "action_id": "open", "text": plain("Open console"), "url": url})
+}
+
+fn plain(text: &str) -> Value {
+    json!({"type": "plain_text", "text": text})
+}

@@ -1,0 +1,145 @@
+//! What a trace contains.
+
+use super::*;
+
+fn column(spans: &[&Value], member: &str) -> Value {
+    spans.iter().map(|it| it[member].clone()).collect()
+}
+
+#[tokio::test]
+async fn a_crashed_and_approved_task_is_one_trace_with_the_ledgers_figures() -> Result<()> {
+    let (world, collector) = (World::start().await?, Collector::start().await?);
+    let _exporter = exporter(&world.db, &collector.url, "").await?;
+    let ledger = crashed_and_approved_task(&world).await?;
+    all_exported(&world.db).await;
+    let spans = collector.spans().await?;
+
+    assert!(
+        spans
+            .iter()
+            .all(|it| it["trace"] == TRACE && it["service.name"] == "devart")
+    );
+    assert!(!json!(spans).to_string().contains(PROMPT));
+    let task = named(&spans, "task refund");
+    assert_eq!(column(&task, "parent"), json!([PARENT]));
+    let attempts = named(&spans, "invoke_agent ");
+    assert_eq!(column(&attempts, "failed"), json!([true, false, false]));
+    assert!(attempts.iter().all(|it| it["parent"] == task[0]["id"]));
+    assert_eq!(named(&spans, "queued").len(), 3);
+    let approvals = named(&spans, "approval mail/send_email");
+    assert_eq!(
+        column(&approvals, "devart.approval.status"),
+        json!(["APPROVED"])
+    );
+
+    let chats = named(&spans, "chat smart");
+    assert_eq!(column(&chats, "parent"), column(&attempts[..2], "id"));
+    assert_eq!(column(&chats, "devart.replayed"), json!([false, true]));
+    assert_eq!(
+        column(&chats, "gen_ai.usage.input_tokens"),
+        json!([ledger[0], null])
+    );
+    assert_eq!(
+        column(&chats, "gen_ai.usage.output_tokens"),
+        json!([ledger[1], null])
+    );
+    assert_eq!(chats[0]["gen_ai.usage.cost"].as_f64(), ledger[2].as_f64());
+    assert!(chats[1]["gen_ai.usage.cost"].is_null());
+    let tools = named(&spans, "execute_tool mail/send_email");
+    assert_eq!(column(&tools, "parent"), column(&attempts[1..], "id"));
+    assert_eq!(
+        column(&tools, "devart.outcome"),
+        json!(["waiting", "succeeded"])
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn calls_without_a_task_are_exported_with_content_if_that_is_turned_on() -> Result<()> {
+    let (world, collector) = (World::start().await?, Collector::start().await?);
+    let _exporter = exporter(&world.db, &collector.url, "true").await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let client = world
+        .gateway
+        .http
+        .with_token(&world.db.agent(&[]).await?.key);
+    let prompt = "mock:say=Hello";
+    let messages = json!([{"role": "user", "content": prompt}]);
+    for (route, body) in [
+        (
+            "/v1/chat/completions",
+            json!({"model": "smart", "messages": messages}),
+        ),
+        ("/v1/responses", json!({"model": "smart", "input": prompt})),
+        (
+            "/v1/messages",
+            json!({"model": "smart", "messages": messages, "max_tokens": 100}),
+        ),
+    ] {
+        client.post(route, body).await?.expect(200);
+    }
+    call(&client, "mail/look_up", json!({"n": 1})).await?;
+    until(
+        &world.db,
+        "select bool_and(outcome = 'succeeded') from devart.model_calls",
+    )
+    .await;
+    all_exported(&world.db).await;
+    let spans = collector.spans().await?;
+
+    assert_eq!(
+        column(&named(&spans, ""), "parent"),
+        json!(["", "", "", ""])
+    );
+    let parsed = |text: &Value| serde_json::from_str::<Value>(text.as_str().unwrap_or("null"));
+    for chat in &spans[..3] {
+        let input = json!([{"role": "user", "parts": [{"type": "text", "content": prompt}]}]);
+        assert_eq!(parsed(&chat["gen_ai.input.messages"])?, input);
+        let output = parsed(&chat["gen_ai.output.messages"])?;
+        assert_eq!(
+            output[0]["parts"],
+            json!([{"type": "text", "content": "Hello"}])
+        );
+    }
+    assert_eq!(
+        parsed(&spans[3]["gen_ai.tool.call.arguments"])?,
+        json!({"n": 1})
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_manual_retry_continues_the_trace_and_repeats_no_span() -> Result<()> {
+    let (db, collector) = (Database::create().await?, Collector::start().await?);
+    db.set("outbox_topics", json!(["notify.trace"])).await?;
+    let agent = db.agent(&[]).await?;
+    let id = queue::create(&db.owner, json!({"title": "t"})).await?;
+    queue::fail(
+        &db.owner,
+        &queue::claim(&db.owner, agent.id).await?.expect("a task"),
+        false,
+    )
+    .await?;
+    sql(&db, &format!("select devart.retry_task('{id}')")).await?;
+    queue::complete(
+        &db.owner,
+        &queue::claim(&db.owner, agent.id).await?.expect("a task"),
+    )
+    .await?;
+    let _exporter = exporter(&db, &collector.url, "").await?;
+    all_exported(&db).await;
+    let spans = collector.spans().await?;
+
+    let ids: std::collections::BTreeSet<_> = spans.iter().map(|it| it["id"].as_str()).collect();
+    assert_eq!((spans.len(), ids.len()), (6, 6), "{spans:?}");
+    assert!(
+        spans
+            .iter()
+            .all(|it| it["trace"] == id.simple().to_string())
+    );
+    assert_eq!(
+        column(&named(&spans, "task "), "failed"),
+        json!([true, false])
+    );
+    Ok(())
+}
