@@ -66,7 +66,7 @@ async fn commands_on_the_database_list_and_find_names_in_their_project() -> Resu
     let folder = Folder::new()?;
     let workflow = "name: ours\ntemplates:\n  - key: a\n    title_template: A\n";
     folder.write("flow.yaml", workflow)?;
-    folder.write("docs/ours.md", "# Ours\n\nRefunds take a week.")?;
+    folder.write("manual/ours.md", "# Ours\n\nRefunds take a week.")?;
     let devart = |project: &str, line: &str| {
         let words: Vec<&str> = line.split(' ').collect();
         run(command(&db.url(), &words)?
@@ -82,7 +82,7 @@ async fn commands_on_the_database_list_and_find_names_in_their_project() -> Resu
         ("workflow", "apply flow.yaml"),
         ("schedule", "add ours --workflow ours --cron @daily"),
         ("service-account", "add ours --role viewer"),
-        ("knowledge", "import docs"),
+        ("knowledge", "import manual"),
     ] {
         for project in ["support", ""] {
             assert_eq!(lists(project, noun)?, [false; 2], "{noun} {project}");
