@@ -74,6 +74,8 @@ pub async fn tools(client: &Http) -> Result<Vec<Probe>> {
             });
         }
     }
+    // A task token's request is always about its own task, and would end the token's lease.
+    probes.retain(|it| it.path != "request_approval" || it.has_placeholder());
     Ok(probes)
 }
 
