@@ -61,7 +61,7 @@ async fn each_project_is_reminded_of_its_own_approvals() -> Result<()> {
     a.lead.get(ASK).await?;
     b.lead.get(ASK).await?;
     b.lead.get(ASK).await?;
-    sqlx::query("update devart.approvals set created_at = now() - interval '2 hours'")
+    sqlx::query("update devart.approvals set created_at = now() - interval '2 days'")
         .execute(&db.owner)
         .await?;
     db.maintain().await?;

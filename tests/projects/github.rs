@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::json;
 use sqlx::{Connection, PgConnection};
 
-use super::two_teams::{Session, nightly, two_teams};
+use super::two_teams::{Session, two_teams};
 use crate::support::Database;
 
 /// Delivers a new pull request as the API does, and returns the status.
@@ -34,8 +34,12 @@ async fn a_pull_request_is_reviewed_in_the_project_of_its_rule() -> Result<()> {
     assert_eq!(admin.state(rule).await, "42501");
     a.operator.get(rule).await?;
     assert_eq!(b.operator.state(rule).await, "23505");
+    let definition = json!({
+        "name": "nightly", "templates": [{"key": "k", "title_template": "t"}],
+        "variables_schema": {"properties": {"pull_request": {"type": "object"}}},
+    });
     b.lead
-        .get(&format!("devart.create_workflow({})", nightly("t")))
+        .get(&format!("devart.create_workflow('{definition}')"))
         .await?;
     b.operator
         .get("devart.set_github_rule('o/b', workflow => 'nightly')")

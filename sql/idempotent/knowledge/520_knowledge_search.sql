@@ -65,10 +65,12 @@ begin
     end if;
     if (select c.reltuples >= 20000 from pg_class c
         where c.oid = 'devart.knowledge_base'::regclass)
-       -- The index holds all projects, and would miss the passages of a small one.
-       and (select true from devart.knowledge_base k
+       -- The index holds all projects, and is slow and inexact for a small one. "default" skips
+       -- the count, so that an installation with one project does not pay for it.
+       and (v_project_id = devart.default_project() or (
+            select true from devart.knowledge_base k
             where k.project_id = v_project_id and k.embedding_model is not null
-            order by k.embedding_model offset 1000 limit 1)
+            order by k.embedding_model offset 1000 limit 1))
     then
         -- The first comparison loads pgvector with its settings. From 0.8 on the index goes on.
         perform query_embedding operator(%1$I.<=>) query_embedding;
