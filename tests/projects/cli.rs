@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::budget::{charge, service};
 use crate::support::cli::{Folder, command, run, without_database};
 use crate::support::projects::{Project, email_of};
 
@@ -14,6 +15,8 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let token = db.person("admin").await?.token().context("a token")?;
+    let search = service(&db.owner, "search", "10").await?;
+    charge(&db.owner, search, "1.25", None).await?;
     let home = Folder::new()?;
     let devart = |line: &str| {
         let words: Vec<&str> = line.split(' ').collect();
@@ -38,7 +41,7 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
         ("agent list", "No agents"),
         ("--project support budget list", "$500/month"),
         ("--project support whoami", "support"),
-        ("costs --by project --month 2027-01 --csv", "project"),
+        ("costs --by project --csv", "default,"),
         (add_finance.as_str(), "all projects"),
         ("project billing list", finance.as_str()),
         (
@@ -52,6 +55,7 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
         assert!(printed.contains(expected), "{line}: {printed}");
     }
     devart("--project support task create late")?.refused("archived");
+    devart("costs --by project --month 2027-01 --csv")?.ok();
     devart("project restore support")?.ok();
     devart("--project support task create late")?.ok();
     devart("--project sales task list")?.refused(REFUSAL);

@@ -9,6 +9,9 @@ use sqlx::types::Json;
 
 use crate::error::{ApiError, ApiResult};
 
+const FINISH: &str = "
+    select devart_private.finish_idempotent($1, $2, $3, $4)
+    from set_config('request.jwt.claims', $5, true)";
 const BEGIN: &str = "
     select devart_private.begin_idempotent($1, $2, $3, $4)
     from set_config('request.jwt.claims', $5, true)";
@@ -78,16 +81,18 @@ pub async fn require_may_ask(db: &mut PgConnection, caller: &Caller) -> ApiResul
 /// 503 when the database is gone.
 pub async fn finish(
     db: &mut PgConnection,
+    user: Option<&Caller>,
     principal: &str,
     key: &str,
     status: StatusCode,
     body: &Value,
 ) -> ApiResult<()> {
-    sqlx::query("select devart_private.finish_idempotent($1, $2, $3, $4)")
+    sqlx::query(FINISH)
         .bind(principal)
         .bind(key)
         .bind(i32::from(status.as_u16()))
         .bind(body)
+        .bind(user.map_or("", Caller::claims))
         .execute(db)
         .await?;
     Ok(())

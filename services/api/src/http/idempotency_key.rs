@@ -2,7 +2,8 @@
 
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
-use devart_kit::db::{self, Transaction};
+use devart_kit::auth::Identity;
+use devart_kit::db::{self, Caller, Transaction};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use sha2::{Digest, Sha256};
@@ -34,6 +35,8 @@ pub struct Reserved {
     /// For the change.
     pub transaction: Transaction,
     principal: String,
+    /// A user's keys are per project, which the database reads from the claims.
+    user: Option<Caller>,
     key: String,
 }
 
@@ -83,7 +86,9 @@ impl IdempotencyKey {
             transaction.commit().await?;
             return Ok(Reservation::Done(Reply::replayed(status, &body)));
         }
+        let is_user = matches!(session.identity, Identity::Person { .. });
         Ok(Reservation::New(Reserved {
+            user: is_user.then(|| session.caller.clone()),
             transaction,
             principal,
             key: self.key,
@@ -100,12 +105,16 @@ impl Reserved {
         db::resign(&mut self.transaction).await?;
         idempotency::finish(
             &mut self.transaction,
+            self.user.as_ref(),
             &self.principal,
             &self.key,
             reply.status(),
             &reply.storable_body()?,
         )
         .await?;
+        if self.user.is_some() {
+            db::resign(&mut self.transaction).await?;
+        }
         self.transaction.commit().await?;
         Ok(reply.into_response())
     }
