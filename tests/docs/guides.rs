@@ -61,7 +61,9 @@ async fn tools() -> Result<()> {
 #[tokio::test]
 async fn keys() -> Result<()> {
     let guide = include_str!("../../docs/guides/keys.md").replace("smart", "mock");
-    let (printed, _) = follow_with_gateway(&guide).await?;
+    let login =
+        "```sh\n. .devart/env\nexport PATH=$PWD/.devart/bin:$PATH DEVART_API_URL=$API_URL\n```\n";
+    let (printed, _) = follow_with_gateway(&format!("{login}\n{guide}")).await?;
     assert_printed(&printed, &["dvk_", "$50/month", "in the project's inbox"]);
     Ok(())
 }

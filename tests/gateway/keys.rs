@@ -44,7 +44,7 @@ fn path_of(list: &str, item: &Value) -> String {
 }
 
 async fn newest_key(user: &Http) -> Result<Value> {
-    Ok(user.get("/api/keys").await?.expect(200)["items"][0].take())
+    Ok(user.get("/api/keys").await?.expect(200)["items"][0].clone())
 }
 
 #[track_caller]
@@ -93,7 +93,8 @@ async fn a_key_works_at_the_gateway_only_and_its_secret_is_not_stored() -> Resul
     let tables_with_it: Vec<String> = sqlx::query_scalar(
         "select relname::text from pg_class
          where case when relkind = 'r' and relnamespace::regnamespace::text like 'devart%'
-             then strpos(table_to_xml(oid, false, false, '')::text, $1) > 0 end",
+             then strpos(query_to_xml(format('select t::text from %s t', oid::regclass),
+                 false, false, '')::text, $1) > 0 end",
     )
     .bind(&secret[17..])
     .fetch_all(&team.world.db.owner)
