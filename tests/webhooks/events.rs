@@ -52,6 +52,7 @@ async fn events_have_a_sentence_and_the_official_library_verifies_them() -> Resu
         ("approval.approved", "«ü»\" was approved.", task.as_str()),
         ("budget.threshold", "search", "/services/"),
         ("alert.budget_threshold", "search", "/services/"),
+        ("alert.approval_requested", "Deploy «ü»", "/inbox"),
         ("webhook.test", "a test", "/webhooks/"),
     ] {
         let request = requests.iter().find(|it| it["event"]["type"] == kind);

@@ -81,6 +81,20 @@ create or replace trigger runs_emit_event after update of status on devart.workf
     when (old.status <> new.status and new.status in ('COMPLETED', 'FAILED', 'CANCELLED'))
     execute function devart_private.emit_run_event();
 
+create or replace function devart_private.approval_sentence(p_approval devart.approvals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' ',
+        case p_approval.subject
+            when 'task' then 'Task'
+            else format('The %s request', p_approval.subject) end,
+        '"' || left(coalesce(p_approval.summary, (
+            select t.title from devart.tasks t
+            where t.id = p_approval.subject_id and t.project_id = p_approval.project_id)), 200)
+            || '"',
+        devart_private.outcome_in_words(p_approval.status::text) || '.')
+$$;
+
 create or replace function devart_private.emit_approval_event()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -99,11 +113,7 @@ begin
         new.project_id, v_type,
         coalesce(case when new.status <> 'PENDING' then '/tasks/' || v_task_id end, '/inbox'),
         jsonb_build_object(
-            'message', format(
-                '%s %s.',
-                format('The %s request', new.subject)
-                    || coalesce(' "' || left(coalesce(new.summary, v_title), 500) || '"', ''),
-                devart_private.outcome_in_words(new.status::text)),
+            'message', devart_private.approval_sentence(new),
             'approval_id', new.id, 'subject', new.subject, 'status', new.status,
             'task_id', v_task_id, 'title', v_title, 'summary', left(new.summary, 500),
             'amount_usd', coalesce(to_jsonb(new.cost_usd), new.detail -> 'needed_usd'),
@@ -135,6 +145,12 @@ begin
     v_data := devart.readable_json(new.payload);
     v_data := case when jsonb_typeof(v_data) = 'object' then v_data else '{}' end
         || jsonb_build_object('kind', new.kind);
+    -- Chats show this kind as a question with buttons, so it has no shared sentence.
+    if new.kind = 'approval_requested' then
+        v_data := v_data || jsonb_build_object('message', (
+            select devart_private.approval_sentence(a) from devart.approvals a
+            where a.id = (v_data ->> 'approval_id')::uuid));
+    end if;
     v_page := coalesce(
         case when new.kind ^@ 'approval' then '/inbox' end,
         '/webhooks/' || (v_data ->> 'endpoint_id'), '/tasks/' || (v_data ->> 'task_id'),

@@ -3,6 +3,7 @@
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use devart_messages::describe;
+use devart_messages::text::Text;
 use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -26,10 +27,11 @@ impl Message {
         let is_alert = self.data.contains_key("kind");
         let mut data = Value::Object(self.data);
         if format == "slack" {
-            if !is_alert {
-                data["kind"] = self.r#type.into();
-            }
-            return describe(&data).slack().to_string();
+            let text = match is_alert {
+                true => describe(&data),
+                false => Text::default().plain(data["message"].as_str().unwrap_or_default()),
+            };
+            return text.slack().to_string();
         }
         if is_alert {
             data["message"] = describe(&data).to_string().into();
