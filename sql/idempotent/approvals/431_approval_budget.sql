@@ -83,8 +83,8 @@ begin
             where v.voter = '00000000-0000-0000-0000-000000000000'
                or devart_private.role_in(devart.default_project(), v.voter) = 'admin'
         ) then
-            raise exception 'Only an admin of the installation can raise the budget of the %.',
-                devart_private.limit_name(v_raise.id) using errcode = '42501';
+            perform devart_private.refuse_installation_limit(
+                'raise the budget of the ' || devart_private.limit_name(v_raise.id));
         end if;
         perform devart_private.raise_for_task(
             v_raise.id, p_wait.task_id, v_raise.usd, p_wait.needed_usd);

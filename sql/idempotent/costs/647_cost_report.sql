@@ -26,8 +26,9 @@ begin
         perform devart_private.refuse_argument(
             'groups', 'must contain only project, user, key, model, month, day and one tag:NAME');
     elsif all_projects and not v_reads_all then
-        raise exception 'Only billing users and admins of the installation can read all projects.'
-            using errcode = '42501';
+        perform devart_private.refuse_argument(
+            'all_projects',
+            'Only billing users and admins of the installation can read all projects.', '42501');
     elsif v_role is null and not v_reads_all then
         return;
     end if;

@@ -38,6 +38,17 @@ begin
 end
 $$;
 
+-- Refuses a change that only admins of the installation may make. The API passes this message on.
+-- Errors: 42501.
+create or replace function devart_private.refuse_installation_limit(p_action text)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(
+        'scope', format('Only an admin of the installation can %s.', p_action), '42501');
+end
+$$;
+
 -- Call it after checking the caller's role, which suffices while there is only one project.
 -- Errors: P0002 no such service in the caller's project, 42501 it is shared.
 create or replace function devart_private.require_service_manager(p_service_id uuid)
@@ -55,7 +66,7 @@ begin
             'service_id', format('No service has the id %s.', p_service_id), 'P0002');
     elsif v_shared and devart_private.has_several_projects() and devart_private.is_api_caller()
           and devart.installation_role() is distinct from 'admin' then
-        perform devart_private.refuse_writing('admins of the installation', 'money');
+        perform devart_private.refuse_installation_limit('change a shared service');
     end if;
 end
 $$;

@@ -27,7 +27,9 @@ begin
         new.project_id := devart.default_project();
         return new;
     elsif new.scope = 'project' then
-        perform devart_private.require_installation_admin('money');
+        if devart_private.is_api_caller() and not devart.may_administer('money') then
+            perform devart_private.refuse_installation_limit('set the budget of a project');
+        end if;
         new.scope_id := coalesce(new.scope_id, new.project_id);
     end if;
     v_project_id := case new.scope
@@ -46,6 +48,7 @@ begin
         perform devart_private.refuse_argument(
             'scope_id', format('No %s has the id %s.', new.scope, new.scope_id), 'P0002');
     else
+        -- So that a caller without the right gets the same error for both kinds of id.
         perform devart_private.require_admin('money');
     end if;
     return new;

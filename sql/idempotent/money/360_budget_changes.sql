@@ -148,8 +148,9 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             'budget_id', format('No budget has the id %s.', p_budget_id), 'P0002');
-    elsif v_budget.scope in ('project', 'total') then
-        perform devart_private.require_installation_admin('money');
+    elsif v_budget.scope in ('project', 'total') and devart_private.is_api_caller()
+          and not devart.may_administer('money') then
+        perform devart_private.refuse_installation_limit('change this budget');
     end if;
     return v_budget;
 end

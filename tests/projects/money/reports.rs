@@ -101,6 +101,8 @@ async fn the_command_line_sets_budgets_and_exports_a_month() -> Result<()> {
         devart(&api, admin, &export)?.ok().stdout,
         "project,calls,spent_usd\nsupport,1,2.000000\n"
     );
+    let empty = devart(&api, admin, "costs --month 2020-01 --csv")?.ok();
+    assert_eq!(empty.stdout, "project,calls,spent_usd\n");
     let past = devart(&api, admin, "costs --month 2020-01")?.ok();
     assert!(past.stdout.contains("Nothing was spent"));
     devart(&api, admin, "costs --month 2027-13")?.refused("must be a month");

@@ -59,6 +59,9 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
         "42501" if subject.argument.as_deref() == Some("project") => {
             ApiError::forbidden(message).with_field("project")
         }
+        "42501" if matches!(subject.argument.as_deref(), Some("scope" | "all_projects")) => {
+            ApiError::forbidden(message)
+        }
         "42501" => ApiError::forbidden("you do not have permission to do this"),
         // Without our own words it is a lock that could not be had at once.
         "55P03" => own.map_or_else(ApiError::unavailable, |message| {

@@ -49,6 +49,10 @@ impl Report {
             let text = remote
                 .download("/api/analytics/report/csv", &filter)
                 .await?;
+            if text.is_empty() {
+                let header: Vec<&str> = columns(by).iter().map(|column| column.1).collect();
+                say!("{}", header.join(","));
+            }
             for line in text.lines() {
                 say!("{line}");
             }
@@ -66,8 +70,8 @@ impl Report {
 fn columns(by: &str) -> Vec<Column> {
     let groups = by.split(',').flat_map(|group| match group.trim() {
         "project" => vec![("PROJECT", "project")],
-        "user" => vec![("USER", "email"), ("USER ID", "user_id")],
-        "key" => vec![("KEY", "key"), ("KEY ID", "key_id")],
+        "user" => vec![("USER ID", "user_id"), ("USER", "email")],
+        "key" => vec![("KEY ID", "key_id"), ("KEY", "key")],
         "model" => vec![("MODEL", "model")],
         "month" => vec![("MONTH", "month")],
         "day" => vec![("DAY", "day")],
