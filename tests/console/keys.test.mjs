@@ -7,7 +7,8 @@ import { signedIn, sql, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
-sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4000), devart.set_member_budget(50)");
+sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4000, max_output_tokens => 128000)");
+sql("select devart.set_member_budget(50)");
 const page = await signedIn("viewer", "/keys");
 const dialog = page.getByRole("dialog");
 let secret;
