@@ -53,8 +53,8 @@ begin
         perform devart_private.refuse_argument(
             'message_id', format('No webhook message has the id %s.', message_id), 'P0002');
     elsif (devart_private.visible_webhook(v_message.endpoint_id)).disabled_reason is not null then
-        raise exception 'The webhook endpoint is disabled. Enable it first.'
-            using errcode = '55000';
+        perform devart_private.refuse_argument(
+            'endpoint_id', 'The webhook endpoint is disabled. Enable it first.', '55000');
     end if;
     perform devart_private.wake('notify.webhook');
     return devart_private.webhook_message_json(v_message);
