@@ -39,6 +39,8 @@ nav:
       - guides/webhooks.md
       - guides/github.md
       - guides/telegram.md
+      - guides/slack.md
+      - guides/traces.md
       - guides/cli.md
       - guides/console.md
       - guides/realtime.md

@@ -49,3 +49,19 @@ test("viewers are offered nothing that they may not do, and are refused when the
   }
   assert.equal(sql("select count(*) from devart.tasks where title = 'mine'"), "0");
 });
+
+test("a viewer links and unlinks their own Slack and Telegram accounts", async () => {
+  sql("select devart_private.enable_topic('notify.slack')");
+  const page = await signedIn("viewer", "/people");
+  const button = (name) => page.getByRole("button", { name, exact: true });
+  const chats = { Slack: "link_slack_user('T1/U1'", Telegram: "link_telegram(42" };
+  for (const [chat, link] of Object.entries(chats)) {
+    await button(`Link ${chat}`).click();
+    const command = await page.getByText(/link \w{4}-\w{4}-\w{4}/).textContent();
+    sql(`select devart_private.${link}, '${command.split(" ").at(-1)}')`);
+    await page.getByText(`${chat} linked`).waitFor();
+    await button("Done").click();
+    await button(`Unlink ${chat}`).click();
+    await button(`Link ${chat}`).waitFor();
+  }
+});

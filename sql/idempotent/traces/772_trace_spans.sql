@@ -46,6 +46,19 @@ set search_path = pg_catalog, pg_temp as $$
     left join devart.models m on m.id = p_call.service_id
 $$;
 
+-- The stored bodies of a model call. devart.model_call_bodies shows them only to members.
+create or replace function devart_private.traced_bodies(p_call_id uuid)
+returns table (request text, response text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select '{' || concat_ws(',', devart_private.read_chain(b.day, o.id, b.members),
+        '"messages":[' || devart_private.read_chain(b.day, o.id, b.messages) || ']') || '}',
+        b.response
+    from devart.model_calls c
+    join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
+    where c.id = p_call_id
+$$;
+
 create or replace function devart_private.tool_call_span(
     p_call devart.tool_calls, p_with_content boolean
 )
@@ -185,7 +198,7 @@ begin
         into v_spans, v_task_id, v_project_id from devart.model_calls c where c.id = p_id;
         if p_with_content then
             select b.request, b.response into request, response
-            from devart.model_call_bodies(p_id) b;
+            from devart_private.traced_bodies(p_id) b;
         end if;
     elsif p_kind = 'tool_call' then
         select array[devart_private.tool_call_span(c, p_with_content)], c.task_id, c.project_id

@@ -38,6 +38,8 @@ export const texts = {
     stops: "stop or pause",
     system_settings: "setting",
     tasks: "task",
+    slack_channels: "Slack channel",
+    slack_links: "Slack link",
     telegram_links: "Telegram link",
     tool_rules: "tool rule",
     user_roles: "role",

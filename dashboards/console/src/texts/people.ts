@@ -14,19 +14,19 @@ export const texts = {
   },
   roleHint: "Takes effect immediately.",
 
-  telegram: "Telegram",
-  telegramHint: "Get alerts and approve requests on your phone.",
+  chats: {
+    telegram: { name: "Telegram", command: "/link", where: "to the devart bot in a private chat" },
+    slack: { name: "Slack", command: "/devart link", where: "in any Slack channel" },
+  },
   isLinked: "Linked",
   notLinked: "Not linked",
-  link: "Link Telegram",
-  unlink: "Unlink Telegram",
-  unlinked: "Telegram unlinked",
-  linkTitle: "Link Telegram",
-  linkBody:
-    "Send this to the devart bot in a private chat. Keep it secret: the sender can act as you.",
+  link: (chat: string) => `Link ${chat}`,
+  unlink: (chat: string) => `Unlink ${chat}`,
+  unlinked: (chat: string) => `${chat} unlinked`,
+  linkBody: (where: string) => `Send this ${where}. Keep it secret: the sender can act as you.`,
   linkUntil: "The code works once and expires",
   linkWaiting: "Waiting for your message…",
-  linkDone: "Telegram linked",
+  linkDone: (chat: string) => `${chat} linked`,
   done: "Done",
 
   person: "User",
