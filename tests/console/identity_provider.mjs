@@ -96,7 +96,6 @@ export async function signInAs(page, subject, claims = {}, { path, ...faults } =
   await page.getByRole("button", { name: "Continue with SSO" }).click();
   await page.getByLabel("Subject").fill(subject);
   await page.getByRole("button", { name: "Log in" }).click();
-  await page.getByRole("main").waitFor();
 }
 
 rotateKey();

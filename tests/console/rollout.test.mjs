@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { signInAs } from "./identity_provider.mjs";
-import { account, API_URL, ask, isIn, ROOT, sql, visitor } from "./surroundings.mjs";
+import { account, ask, isIn, ROOT, sql, visitor } from "./surroundings.mjs";
 import { onServer } from "./terminal.mjs";
 
 const { GATEWAY_URL, PYTHON } = process.env;
@@ -33,6 +33,7 @@ test("a new user signs in, creates a key, is refused at $50 and appears in the m
 
   const page = await visitor();
   await signInAs(page, "ada", { groups: ["support-team"] });
+  await page.waitForURL(/\/p\/support/);
   await isIn(page);
   const { body: me } = await ask(page, "GET", "/api/me");
   assert.deepEqual([me.project, me.role, me.installation_role], ["support", "viewer", null]);
@@ -48,13 +49,12 @@ test("a new user signs in, creates a key, is refused at $50 and appears in the m
   const { stdout } = await promisify(execFile)(PYTHON, ["-c", CLIENT], { env });
   assert.match(stdout, /^5 402 .*ada@example.org/);
 
-  const get = (url, token) => fetch(url, { headers: { authorization: `Bearer ${token.trim()}` } });
   const month = new Date().toISOString().slice(0, 7);
-  const report = `${API_URL}/api/analytics/report?by=project,user,key,model&month=${month}&all_projects=true&format=csv`;
-  const csv = await (await get(report, await onServer("token --role admin"))).text();
+  const csv = await onServer(`costs --by project,user,key,model --month ${month} --all-projects --csv`);
   assert.match(csv, /^support,ada@example.org,laptop,smart,5,50(\.0+)?\r?$/m);
 
-  assert.equal((await get(`${GATEWAY_URL}/v1/models`, key)).status, 200);
+  const models = () => fetch(`${GATEWAY_URL}/v1/models`, { headers: { authorization: `Bearer ${key}` } });
+  assert.equal((await models()).status, 200);
   await onServer("user suspend ada@example.org");
-  assert.equal((await get(`${GATEWAY_URL}/v1/models`, key)).status, 401);
+  assert.equal((await models()).status, 401);
 });

@@ -4,16 +4,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newKey, openLogin, rotateKey, signInAs, start, stop } from "./identity_provider.mjs";
 import { inspect } from "./inspection.mjs";
-import { account, ask, isIn, signedIn, sql, visitor } from "./surroundings.mjs";
+import { account, ask, signedIn, sql, visitor } from "./surroundings.mjs";
 
 sql(`select devart.create_project('support'), devart.create_project('sales'),
             devart.set_group_role('helpers', 'support', 'viewer'), devart.set_group_role('leads', 'support', 'admin'),
             devart.set_group_role('leads', 'sales', 'admin'), devart.set_group_role('leads', 'default', 'viewer')`);
 const page = await visitor();
 
-async function rolesAfter(...signIn) {
-  await signInAs(page, ...signIn);
-  await isIn(page);
+/** Lands on the icon, because the console is slower and reloads itself to enter a project. */
+async function rolesAfter(subject, claims, faults) {
+  await signInAs(page, subject, claims, { ...faults, path: "/login?next=/icon.svg" });
+  await page.waitForURL(({ pathname }) => pathname === "/icon.svg");
   const { body } = await ask(page, "GET", "/api/projects");
   return Object.fromEntries(body.items.map(({ name, role }) => [name, role]));
 }
@@ -29,6 +30,7 @@ test("the first sign-in creates an account without a role", async () => {
   await page.getByRole("button", { name: "Continue with SSO" }).waitFor();
   await inspect(page, "sso-login");
   assert.deepEqual(await rolesAfter("ada", { groups: ["unmapped"] }), {});
+  await page.goto("/");
   await page.getByText("You have no role yet.").waitFor();
 });
 
@@ -92,7 +94,6 @@ test("an admin maps a group and suspends a user on the Users page", async () => 
   await admin.getByRole("button", { name: "Remove", exact: true }).click();
   await admin.getByText("staff", { exact: true }).waitFor({ state: "detached" });
 
-  await page.goto("/icon.svg");
   await admin.getByText("ada@example.org").click();
   await admin.getByRole("button", { name: "Suspend", exact: true }).click();
   await admin.getByRole("button", { name: "Suspend user" }).click();
