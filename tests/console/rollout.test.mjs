@@ -51,7 +51,7 @@ test("a new user signs in, creates a key, is refused at $50 and appears in the m
 
   const month = new Date().toISOString().slice(0, 7);
   const csv = await onServer(`costs --by project,user,key,model --month ${month} --all-projects --csv`);
-  assert.match(csv, /^support,ada@example.org,laptop,smart,5,50(\.0+)?\r?$/m);
+  assert.match(csv, /^support,[\w-]{36},ada@example.org,[\w-]{36},laptop,smart,5,50\.0+$/m);
 
   const models = () => fetch(`${GATEWAY_URL}/v1/models`, { headers: { authorization: `Bearer ${key}` } });
   assert.equal((await models()).status, 200);
