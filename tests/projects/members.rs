@@ -93,3 +93,16 @@ async fn a_removed_admin_loses_their_role_their_keys_and_their_pending_members()
     assert_eq!(text(&mut operator, members).await?, "{early@example.org}");
     Ok(())
 }
+
+#[tokio::test]
+async fn upserts_by_name_keep_working_with_one_project() -> Result<()> {
+    let db = Database::create().await?;
+    let mut operator = db.session().await?;
+    let upsert = "insert into devart.agents (name) values ('a') on conflict (name) do nothing;";
+    run_sql(&mut operator, upsert.repeat(2)).await?;
+    let project = Project::create(&db, "team").await?;
+    project.agent(&db, "a", &[]).await?;
+    let count = "select count(*) from devart.agents";
+    assert_eq!(text(&mut operator, count).await?, "2");
+    Ok(())
+}

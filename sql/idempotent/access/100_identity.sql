@@ -38,15 +38,8 @@ begin
 end
 $$;
 
--- Whether the caller sees everything: an operator, or somebody who has a role. For functions that
--- read with their owner's rights; elsewhere the policies say so (900_policies.sql).
-create or replace function devart_private.sees_all()
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return not devart_private.is_api_caller() or devart.get_my_role() is not null;
-end
-$$;
+-- Replaced by sees_project.
+drop function if exists devart_private.sees_all();
 
 -- Whether the caller may change what belongs to an area of work, which takes this role or a higher
 -- one: the one predicate behind policies and functions. A service account needs the area among its

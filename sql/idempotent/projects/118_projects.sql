@@ -42,6 +42,11 @@ begin
         perform devart_private.refuse_argument(
             'name', format('A project named "%s" already exists.', create_project.name), '23505');
     end if;
+    -- Until there is a second project, these keep "on conflict (name)" working.
+    if to_regclass('devart.agents_single_project_idx') is not null then
+        drop index if exists devart.agents_single_project_idx, devart.schedules_single_project_idx,
+            devart.workflows_single_project_idx;
+    end if;
     return v_project;
 end
 $$;
