@@ -591,6 +591,124 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/analytics/report": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a cost report */
+        get: {
+            parameters: {
+                query?: {
+                    /**
+                     * @description For billing users and admins of the installation, for whom it is the default when grouping
+                     *     by project.
+                     */
+                    all_projects?: boolean;
+                    /**
+                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
+                     *     commas. Defaults to `project`.
+                     * @example project,model
+                     */
+                    by?: string;
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: number;
+                    limit?: number;
+                    /**
+                     * @description Only this month, in UTC.
+                     * @example 2027-01
+                     */
+                    month?: string;
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    since?: string;
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    until?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ReportRow"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/analytics/report/csv": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Export a cost report */
+        get: {
+            parameters: {
+                query?: {
+                    /**
+                     * @description For billing users and admins of the installation, for whom it is the default when grouping
+                     *     by project.
+                     */
+                    all_projects?: boolean;
+                    /**
+                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
+                     *     commas. Defaults to `project`.
+                     * @example project,model
+                     */
+                    by?: string;
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: number;
+                    limit?: number;
+                    /**
+                     * @description Only this month, in UTC.
+                     * @example 2027-01
+                     */
+                    month?: string;
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    since?: string;
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    until?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "text/csv": string;
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/analytics/service-usage": {
         parameters: {
             query?: never;
@@ -1059,6 +1177,97 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/billing-users": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List billing users */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["BillingUsers"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/billing-users/{email}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Add a billing user */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    email: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Added */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        post?: never;
+        /** Remove a billing user */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    email: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Removed */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/budgets": {
         parameters: {
             query?: never;
@@ -1070,10 +1279,12 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
+                    /** @description All projects whose budgets you may read. The scope `project` implies it. */
+                    all_projects?: boolean;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
-                    scope?: "agent" | "task" | "run" | "user" | "total";
+                    scope?: "agent" | "task" | "run" | "user" | "total" | "project" | "key";
                     scope_id?: string;
                 };
                 header?: never;
@@ -1178,6 +1389,64 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/budgets/member-default": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the default budget per member */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["MemberBudget"];
+                    };
+                };
+            };
+        };
+        /** Set the default budget per member */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["MemberBudget"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["MemberBudget"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1651,6 +1920,64 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/group-roles": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List group mappings */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GroupRoles"];
+                    };
+                };
+            };
+        };
+        /** Map a group to a role */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["GroupRole"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GroupRole"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/health": {
         parameters: {
             query?: never;
@@ -1841,6 +2168,286 @@ export interface paths {
                 };
             };
         };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List gateway keys */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                    /** @description Only your personal keys. */
+                    own?: boolean;
+                    /** @description Include revoked keys. */
+                    revoked?: boolean;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_GatewayKey"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Create a gateway key */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewGatewayKey"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["IssuedGatewayKey"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Change a gateway key */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["GatewayKeyChanges"];
+                };
+            };
+            responses: {
+                /** @description Changed */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        post?: never;
+        /** Revoke a gateway key */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Revoked */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys/{id}/rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Rotate a gateway key */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["GatewayKeyRotation"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["IssuedGatewayKey"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys/allowance": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get your spending and remaining budget */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Allowance"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys/allowance/requests": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Ask for a higher budget */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["AllowanceRequest"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RequestedAllowance"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/keys/policy": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Set whether the prompts of personal keys are stored */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["GatewayKeyPolicy"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GatewayKeyPolicy"];
+                    };
+                };
+            };
+        };
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2396,6 +3003,58 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/me/slack-link": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Link my Slack account */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["LinkCode"];
+                    };
+                };
+            };
+        };
+        /** Unlink my Slack account */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/me/telegram-link": {
         parameters: {
             query?: never;
@@ -2555,6 +3214,8 @@ export interface paths {
                     agent_id?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
+                    /** @description The id of a gateway key. */
+                    key_id?: string;
                     limit?: number;
                     outcome?: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
                     /** @description The id or name of the model that was used. */
@@ -2990,6 +3651,226 @@ export interface paths {
         put?: never;
         post?: never;
         delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/projects": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List your projects */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Projects"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Create a project */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewProject"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Project"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/projects/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a project */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Project"];
+                    };
+                };
+            };
+        };
+        /** Change, archive or restore a project */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["ProjectChanges"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Project"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/projects/{name}/members": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List a project's members */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ProjectMembers"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/projects/{name}/members/{email}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Add a member, or change their role */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    email: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["MemberRole"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["AddedMember"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        /** Remove a member */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    email: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Removed */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
         options?: never;
         head?: never;
         patch?: never;
@@ -4265,6 +5146,48 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/services/{id}/sharing": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Share a service */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    /** @description The service's id or name */
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["Sharing"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Service"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/services/status": {
         parameters: {
             query?: never;
@@ -4418,6 +5341,97 @@ export interface paths {
                     content: {
                         "application/json": components["schemas"]["Setting"];
                     };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/slack": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Show how Slack is set up */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["SlackStatus"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/slack/channel": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Set the project's Slack channel */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["SlackChannel"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["SlackStatus"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        /** Remove the project's Slack channel */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
                 };
             };
         };
@@ -6557,6 +7571,357 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/users/{id}/suspension": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Suspend a user */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["GivenKeys"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        /** End a user's suspension */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Not suspended */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-endpoints": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List webhook endpoints */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookEndpoints"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Add a webhook endpoint */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewWebhookEndpoint"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookEndpoint"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-endpoints/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a webhook endpoint */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookEndpoint"];
+                    };
+                };
+            };
+        };
+        /** Change, enable or disable a webhook endpoint */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["WebhookEndpointChanges"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookEndpoint"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        /** Delete a webhook endpoint */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Deleted */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-endpoints/{id}/messages": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List an endpoint's messages and their deliveries */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                    /** @description Only pending and failed messages. */
+                    undelivered?: boolean;
+                };
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_WebhookMessage"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-endpoints/{id}/rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Rotate a signing secret */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookEndpoint"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-endpoints/{id}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Send a test event */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                202: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookMessage"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/webhook-messages/{id}/resend": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Resend a webhook message */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                202: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WebhookMessage"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/webhooks/deliveries": {
         parameters: {
             query?: never;
@@ -7212,7 +8577,1050 @@ export interface paths {
         trace?: never;
     };
 }
-export type webhooks = Record<string, never>;
+export interface webhooks {
+    "alert.*": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An alert was raised. The type ends in its kind, and the data includes its payload */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            kind: string;
+                            message: string;
+                            project: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "approval.approved": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An approval was requested, was decided or expired */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            amount_usd: null | number;
+                            approval_id: string;
+                            decided_by: string[];
+                            decision: null | string;
+                            expires_at: null | string;
+                            message: string;
+                            note: null | string;
+                            project: string;
+                            status: string;
+                            subject: string;
+                            summary: null | string;
+                            task_id: null | string;
+                            title: null | string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "approval.expired": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An approval was requested, was decided or expired */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            amount_usd: null | number;
+                            approval_id: string;
+                            decided_by: string[];
+                            decision: null | string;
+                            expires_at: null | string;
+                            message: string;
+                            note: null | string;
+                            project: string;
+                            status: string;
+                            subject: string;
+                            summary: null | string;
+                            task_id: null | string;
+                            title: null | string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "approval.rejected": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An approval was requested, was decided or expired */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            amount_usd: null | number;
+                            approval_id: string;
+                            decided_by: string[];
+                            decision: null | string;
+                            expires_at: null | string;
+                            message: string;
+                            note: null | string;
+                            project: string;
+                            status: string;
+                            subject: string;
+                            summary: null | string;
+                            task_id: null | string;
+                            title: null | string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "approval.requested": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An approval was requested, was decided or expired */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            amount_usd: null | number;
+                            approval_id: string;
+                            decided_by: string[];
+                            decision: null | string;
+                            expires_at: null | string;
+                            message: string;
+                            note: null | string;
+                            project: string;
+                            status: string;
+                            subject: string;
+                            summary: null | string;
+                            task_id: null | string;
+                            title: null | string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "budget.threshold": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Spending crossed a threshold of a budget, or a service ran out of budget */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            /** Format: double */
+                            budget_usd: number;
+                            message: string;
+                            project: string;
+                            scope: string;
+                            scope_id: null | string;
+                            /** Format: double */
+                            spent_usd: number;
+                            threshold_percent: null | number;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "run.cancelled": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A workflow run ended */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            message: string;
+                            project: string;
+                            reason: null | string;
+                            run_id: string;
+                            status: string;
+                            url: string;
+                            workflow: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "run.completed": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A workflow run ended */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            message: string;
+                            project: string;
+                            reason: null | string;
+                            run_id: string;
+                            status: string;
+                            url: string;
+                            workflow: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "run.failed": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A workflow run ended */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            message: string;
+                            project: string;
+                            reason: null | string;
+                            run_id: string;
+                            status: string;
+                            url: string;
+                            workflow: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "task.cancelled": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A task reached a final status */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            agent: null | string;
+                            /** Format: double */
+                            attempt: number;
+                            error: null | string;
+                            message: string;
+                            parent_task_id: null | string;
+                            project: string;
+                            run_id: null | string;
+                            status: string;
+                            task_id: string;
+                            title: string;
+                            trust: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "task.done": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A task reached a final status */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            agent: null | string;
+                            /** Format: double */
+                            attempt: number;
+                            error: null | string;
+                            message: string;
+                            parent_task_id: null | string;
+                            project: string;
+                            run_id: null | string;
+                            status: string;
+                            task_id: string;
+                            title: string;
+                            trust: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "task.failed": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A task reached a final status */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            agent: null | string;
+                            /** Format: double */
+                            attempt: number;
+                            error: null | string;
+                            message: string;
+                            parent_task_id: null | string;
+                            project: string;
+                            run_id: null | string;
+                            status: string;
+                            task_id: string;
+                            title: string;
+                            trust: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "task.skipped": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A task reached a final status */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            agent: null | string;
+                            /** Format: double */
+                            attempt: number;
+                            error: null | string;
+                            message: string;
+                            parent_task_id: null | string;
+                            project: string;
+                            run_id: null | string;
+                            status: string;
+                            task_id: string;
+                            title: string;
+                            trust: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "webhook.test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** An admin sent a test */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            message: string;
+                            project: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+}
 export interface components {
     schemas: {
         /** @description A key's metadata. */
@@ -7233,6 +9641,16 @@ export interface components {
         Activation: {
             /** @description False releases the agent's tasks and refuses its claims. */
             active: boolean;
+        };
+        /** @description The result of adding a member. */
+        AddedMember: {
+            email: string;
+            invited_until: components["schemas"]["Timestamp"] | null;
+            /** @description Whether the invitation is sent by email. */
+            is_mailed: boolean;
+            /** @description No confirmed account has the address yet. The role begins when one does. */
+            is_pending: boolean;
+            role: components["schemas"]["AppRole"];
         };
         /** @description A program that takes tasks. */
         Agent: {
@@ -7352,6 +9770,29 @@ export interface components {
             kind: string;
             /** @description What it says, by its kind. */
             payload: unknown;
+        };
+        /** @description Your budget in the project, which all your personal keys share, and who reads their prompts. */
+        Allowance: {
+            budget_usd: components["schemas"]["Usd"] | null;
+            period: components["schemas"]["BudgetPeriod"] | null;
+            /** @description The lowest role that reads stored prompts. */
+            prompt_role: components["schemas"]["AppRole"];
+            remaining_usd: components["schemas"]["Usd"] | null;
+            /** @description The approver's comment. */
+            request_note: string | null;
+            /** @description `PENDING`, `APPROVED`, `REJECTED` or `EXPIRED`. */
+            request_status: string | null;
+            requested_usd: components["schemas"]["Usd"] | null;
+            /** @description In the budget's period, or else in this month (UTC). */
+            spent_usd: components["schemas"]["Usd"];
+            /** @description The project stores the prompts of all personal keys. */
+            stores_personal_prompts: boolean;
+            window_end: components["schemas"]["Timestamp"] | null;
+        };
+        /** @description A request to raise your budget until it next resets. */
+        AllowanceRequest: {
+            amount_usd: components["schemas"]["Usd"];
+            reason?: string | null;
         };
         /** @description The outcome of appending lines. */
         AppendedLogLines: {
@@ -7491,6 +9932,16 @@ export interface components {
             /** @example service_registry */
             table_name: string;
         };
+        /** @description A user who reads the costs and budgets of all projects. */
+        BillingUser: {
+            email: string;
+            /** Format: uuid */
+            user_id: string;
+        };
+        /** @description The billing users, by email address. */
+        BillingUsers: {
+            items: components["schemas"]["BillingUser"][];
+        };
         /**
          * @description A service that connects devart to an external system. It is down if it has topics but no
          *     connections.
@@ -7506,27 +9957,31 @@ export interface components {
             /** @description What it is to deliver. */
             topics: string[];
         };
-        /** @description A limit on an agent, a task, a workflow run, a user, or all spending. */
+        /** @description A limit on an agent, a task, a workflow run, a user, a key, a project, or all spending. */
         Budget: {
             /** @description Percentages of the budget at which an alert goes out. */
             alert_thresholds: number[];
             budget_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
+            /** @description Whether it follows the project's default budget per member. */
+            from_default: boolean;
             /** @description A hard limit refuses; a soft one only alerts. */
             hard_limit: boolean;
             held_usd: components["schemas"]["Usd"];
             /** Format: uuid */
             id: string;
             /**
-             * @description The agent's name, the run's workflow, the task's title or the user's email address. Null if
-             *     it was deleted or is not visible to you.
+             * @description The name of the agent, key or project, the run's workflow, the task's title or the user's
+             *     email address. Null if it was deleted or is not visible to you.
              */
             name: string | null;
             period: components["schemas"]["BudgetPeriod"];
+            /** @description The name of its project; null for the total. */
+            project: string | null;
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description The agent's, task's, run's or user's id; the nil UUID for the total.
+             * @description The id of what it limits; the nil UUID for the total.
              */
             scope_id: string;
             /** @description In the current window, since the budget was created. */
@@ -7557,7 +10012,7 @@ export interface components {
          * @description What a budget limits.
          * @enum {string}
          */
-        BudgetScope: "agent" | "task" | "run" | "user" | "total";
+        BudgetScope: "agent" | "task" | "run" | "user" | "total" | "project" | "key";
         /**
          * @description What can be done to many tasks at once.
          * @enum {string}
@@ -7839,6 +10294,22 @@ export interface components {
              * @description The task that it created, now or earlier; for a workflow, the first task.
              */
             task_id: string | null;
+        };
+        /** @description Confirms a login from a terminal. */
+        DeviceConfirmation: {
+            /** @description The user did not type the code. The login must then come from the caller's IP address. */
+            is_from_link?: boolean;
+            user_code: string;
+        };
+        /** @description A login from a terminal that waits for confirmation. */
+        DeviceLogin: {
+            /** @description The secret for the grant `device_code`. */
+            device_code: string;
+            /**
+             * @description The code to show to the user.
+             * @example WDJB-MJHT
+             */
+            user_code: string;
         };
         /**
          * @description The side of the diff that the line numbers refer to.
@@ -8171,6 +10642,64 @@ export interface components {
             /** @description Without `/v1`. Null: `GATEWAY_URL` is not set. */
             url: string | null;
         };
+        /** @description A key that calls models and tools through the gateway. */
+        GatewayKey: {
+            budget_usd?: components["schemas"]["Usd"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            expires_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            /** @description It is a personal key of the caller. */
+            is_own: boolean;
+            last_used_at?: components["schemas"]["Timestamp"] | null;
+            /** @description Null: all models of the project. */
+            models?: string[] | null;
+            name: string;
+            /** @description The owner's email address. */
+            owner?: string | null;
+            period?: components["schemas"]["BudgetPeriod"] | null;
+            /** @description The start of its secret. */
+            prefix: string;
+            /** @description In its budget's period, or else in this month (UTC). */
+            spent_usd: components["schemas"]["Usd"];
+            status: components["schemas"]["GatewayKeyStatus"];
+            store_prompts: boolean;
+            /** @description Null: all tools that the project allows. */
+            tools?: string[] | null;
+            /**
+             * Format: uuid
+             * @description Null for an application's key.
+             */
+            user_id?: string | null;
+        };
+        /** @description Changes to a key. Omitted fields are unchanged, and null removes a limit. */
+        GatewayKeyChanges: {
+            /** Format: double */
+            budget_usd?: number | null;
+            expires_at?: components["schemas"]["Timestamp"] | null;
+            models?: string[] | null;
+            period?: components["schemas"]["BudgetPeriod"] | null;
+            store_prompts?: boolean | null;
+            tools?: string[] | null;
+        };
+        /** @description A project's rule for personal keys. */
+        GatewayKeyPolicy: {
+            /** @description Store the prompts of all personal keys, whatever their owners chose. */
+            stores_personal_prompts: boolean;
+        };
+        /** @description A request for a new secret. */
+        GatewayKeyRotation: {
+            /**
+             * Format: int32
+             * @description How long the previous secret keeps working.
+             */
+            grace_seconds?: number;
+        };
+        /**
+         * @description Whether a key works.
+         * @enum {string}
+         */
+        GatewayKeyStatus: "active" | "expired" | "revoked" | "suspended";
         /** @description A provider of a running gateway. */
         GatewayProvider: {
             has_key: boolean;
@@ -8226,6 +10755,21 @@ export interface components {
         GivenKeys: {
             /** @description Keys to rotate. */
             keys: components["schemas"]["GivenKey"][];
+        };
+        /** @description The role of a group's users in a project. */
+        GroupRole: {
+            /**
+             * @description Exactly as the identity provider sends it.
+             * @example support-team
+             */
+            group_name: string;
+            /** @example default */
+            project: string;
+            role: components["schemas"]["AppRole"] | null;
+        };
+        /** @description All group mappings. */
+        GroupRoles: {
+            items: components["schemas"]["GroupRole"][];
         };
         /** @description The number of messages affected. */
         HandledRows: {
@@ -8340,7 +10884,7 @@ export interface components {
         Invitation: {
             /** @example ada@example.org */
             email: string;
-            role: components["schemas"]["AppRole"];
+            role: components["schemas"]["AppRole"] | null;
         };
         /** @description An invited user. */
         InvitedPerson: {
@@ -8353,7 +10897,18 @@ export interface components {
              *     prints a link.
              */
             is_mailed: boolean;
-            role: components["schemas"]["AppRole"];
+            role: components["schemas"]["AppRole"] | null;
+        };
+        /** @description A key with its secret, which is shown only once. */
+        IssuedGatewayKey: {
+            api_key: string;
+            /** @description For an OpenAI or Anthropic client. Null: `GATEWAY_URL` is not set. */
+            base_url: string | null;
+            expires_at: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            name: string;
+            prefix: string;
         };
         /** @description A key, shown this once. */
         IssuedKey: {
@@ -8524,8 +11079,7 @@ export interface components {
         /** @description A single-use code. */
         LinkCode: {
             /**
-             * @description Shown only once. The Telegram user who sends the bot `/link` with this code acts for the
-             *     account.
+             * @description Shown only once. The Telegram or Slack user who sends this code acts for the account.
              * @example 7K2M-QX4T-9RAB
              */
             code: string;
@@ -8568,8 +11122,27 @@ export interface components {
             has_telegram_link: boolean;
             /** Format: uuid */
             id: string;
-            /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role. */
+            /** @description Your role in the project `default`, whose admins administer the installation. */
+            installation_role: string | null;
+            /** @description The name of the request's project; null if you have access to none. */
+            project: string | null;
+            /** Format: uuid */
+            project_id: string;
+            /** @description Whether you may read the costs and budgets of all projects. */
+            reads_all_costs: boolean;
+            /** @description Whether your role may read the project's prompts and tool results. */
+            reads_prompts: boolean;
+            /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role in the project. */
             role: string | null;
+        };
+        /** @description The budget of each member of a project who has none of their own. */
+        MemberBudget: {
+            budget_usd?: components["schemas"]["Usd"] | null;
+            period?: components["schemas"]["BudgetPeriod"] | null;
+        };
+        /** @description The role to give a member. */
+        MemberRole: {
+            role: components["schemas"]["AppRole"];
         };
         /** @description A service that the gateway can call. Prices are US dollars per million tokens. */
         Model: {
@@ -8613,7 +11186,7 @@ export interface components {
             agent: string | null;
             /**
              * Format: uuid
-             * @description Null for the test of a model.
+             * @description Null for the test of a model, and for a call with a gateway key.
              */
             agent_id: string | null;
             /** Format: int32 */
@@ -8631,6 +11204,10 @@ export interface components {
             first_byte_ms: number | null;
             /** Format: uuid */
             id: string;
+            /** @description The gateway key's name, if you may see the key. */
+            key: string | null;
+            /** Format: uuid */
+            key_id: string | null;
             model_asked: string;
             model_used: string;
             outcome: components["schemas"]["ModelCallOutcome"];
@@ -8660,6 +11237,10 @@ export interface components {
              */
             status_code: number | null;
             streamed: boolean;
+            /** @description From the header `x-devart-tags`. */
+            tags: {
+                [key: string]: string;
+            } | null;
             /** Format: uuid */
             task_id: string | null;
             task_title: string | null;
@@ -8667,10 +11248,15 @@ export interface components {
             usage: {
                 [key: string]: number;
             } | null;
+            /**
+             * Format: uuid
+             * @description The owner of a personal key.
+             */
+            user_id: string | null;
         };
         /**
          * @description A model call with its request and response. They are null while it runs, for a refusal, and if
-         *     they were not recorded or have been deleted.
+         *     they were not recorded, have been deleted, or your role may not read prompts.
          */
         ModelCallDetail: components["schemas"]["ModelCall"] & {
             /**
@@ -8785,7 +11371,7 @@ export interface components {
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description Required, except for the scope `total`.
+             * @description Required, except for the scope `total`, and for `project`, which defaults to the current one.
              */
             scope_id?: string | null;
             /**
@@ -8819,6 +11405,21 @@ export interface components {
             name: string;
             /** @description Passed to the waiting tasks. */
             payload?: unknown;
+        };
+        /** @description A key to create. */
+        NewGatewayKey: {
+            /** @description The key belongs to an application instead of you. Admins only. */
+            application?: boolean;
+            budget_usd?: components["schemas"]["Usd"] | null;
+            expires_at?: components["schemas"]["Timestamp"] | null;
+            /** @description The only models that it may call. `*` matches any text. */
+            models?: string[] | null;
+            name: string;
+            period?: components["schemas"]["BudgetPeriod"] | null;
+            /** @description Default: true for an application's key, false for a personal key. */
+            store_prompts?: boolean | null;
+            /** @description The only tools that it may call, as `SERVER/TOOL`. `*` matches any text. */
+            tools?: string[] | null;
         };
         /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
@@ -8952,6 +11553,16 @@ export interface components {
         NewPause: {
             /** @description Shown to users and agents, and included in each refusal. */
             reason?: string | null;
+        };
+        /** @description A project to create. */
+        NewProject: {
+            budget_usd?: components["schemas"]["Usd"] | null;
+            /**
+             * @description It cannot be changed later.
+             * @example support
+             */
+            name: string;
+            period?: components["schemas"]["BudgetPeriod"] | null;
         };
         /** @description What a run begins with. */
         NewRun: {
@@ -9153,6 +11764,17 @@ export interface components {
             step?: string | null;
             until?: components["schemas"]["Timestamp"] | null;
         };
+        /** @description An endpoint to add. */
+        NewWebhookEndpoint: {
+            /**
+             * @description Event types such as `task.done`, `approval.*` or `*`. The default is `*`, or `alert.*` for
+             *     the format `slack`.
+             */
+            events?: string[] | null;
+            format?: components["schemas"]["WebhookFormat"] | null;
+            /** @example https://example.org/hook */
+            url: string;
+        };
         /** @description A graph of task templates. */
         NewWorkflow: {
             /** @description What it is for. */
@@ -9274,6 +11896,21 @@ export interface components {
          * @enum {string}
          */
         Outcome: "DONE" | "FAILED";
+        /** @description One attempt to send a message. */
+        OutgoingDelivery: {
+            at: components["schemas"]["Timestamp"];
+            /** Format: int32 */
+            duration_ms: number;
+            /** @description Why there was no response. */
+            error: string | null;
+            /** @description The first kilobyte of the response body. */
+            response: string | null;
+            /**
+             * Format: int32
+             * @description The HTTP status, if the endpoint responded.
+             */
+            status: number | null;
+        };
         /** @description A task that cost far more than others of its kind. */
         Outlier: {
             cost_usd: components["schemas"]["Usd"];
@@ -9530,21 +12167,25 @@ export interface components {
                 alert_thresholds: number[];
                 budget_usd: components["schemas"]["Usd"];
                 created_at: components["schemas"]["Timestamp"];
+                /** @description Whether it follows the project's default budget per member. */
+                from_default: boolean;
                 /** @description A hard limit refuses; a soft one only alerts. */
                 hard_limit: boolean;
                 held_usd: components["schemas"]["Usd"];
                 /** Format: uuid */
                 id: string;
                 /**
-                 * @description The agent's name, the run's workflow, the task's title or the user's email address. Null if
-                 *     it was deleted or is not visible to you.
+                 * @description The name of the agent, key or project, the run's workflow, the task's title or the user's
+                 *     email address. Null if it was deleted or is not visible to you.
                  */
                 name: string | null;
                 period: components["schemas"]["BudgetPeriod"];
+                /** @description The name of its project; null for the total. */
+                project: string | null;
                 scope: components["schemas"]["BudgetScope"];
                 /**
                  * Format: uuid
-                 * @description The agent's, task's, run's or user's id; the nil UUID for the total.
+                 * @description The id of what it limits; the nil UUID for the total.
                  */
                 scope_id: string;
                 /** @description In the current window, since the budget was created. */
@@ -9574,6 +12215,41 @@ export interface components {
                 spent_usd: components["schemas"]["Usd"];
                 status: components["schemas"]["ServiceState"];
                 window_end: components["schemas"]["Timestamp"] | null;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
+        Page_GatewayKey: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                budget_usd: components["schemas"]["Usd"] | null;
+                created_at: components["schemas"]["Timestamp"];
+                expires_at: components["schemas"]["Timestamp"] | null;
+                /** Format: uuid */
+                id: string;
+                /** @description It is a personal key of the caller. */
+                is_own: boolean;
+                last_used_at: components["schemas"]["Timestamp"] | null;
+                /** @description Null: all models of the project. */
+                models: string[] | null;
+                name: string;
+                /** @description The owner's email address. */
+                owner: string | null;
+                period: components["schemas"]["BudgetPeriod"] | null;
+                /** @description The start of its secret. */
+                prefix: string;
+                /** @description In its budget's period, or else in this month (UTC). */
+                spent_usd: components["schemas"]["Usd"];
+                status: components["schemas"]["GatewayKeyStatus"];
+                store_prompts: boolean;
+                /** @description Null: all tools that the project allows. */
+                tools: string[] | null;
+                /**
+                 * Format: uuid
+                 * @description Null for an application's key.
+                 */
+                user_id: string | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
@@ -9832,7 +12508,7 @@ export interface components {
                 agent: string | null;
                 /**
                  * Format: uuid
-                 * @description Null for the test of a model.
+                 * @description Null for the test of a model, and for a call with a gateway key.
                  */
                 agent_id: string | null;
                 /** Format: int32 */
@@ -9850,6 +12526,10 @@ export interface components {
                 first_byte_ms: number | null;
                 /** Format: uuid */
                 id: string;
+                /** @description The gateway key's name, if you may see the key. */
+                key: string | null;
+                /** Format: uuid */
+                key_id: string | null;
                 model_asked: string;
                 model_used: string;
                 outcome: components["schemas"]["ModelCallOutcome"];
@@ -9879,6 +12559,10 @@ export interface components {
                  */
                 status_code: number | null;
                 streamed: boolean;
+                /** @description From the header `x-devart-tags`. */
+                tags: {
+                    [key: string]: string;
+                } | null;
                 /** Format: uuid */
                 task_id: string | null;
                 task_title: string | null;
@@ -9886,6 +12570,11 @@ export interface components {
                 usage: {
                     [key: string]: number;
                 } | null;
+                /**
+                 * Format: uuid
+                 * @description The owner of a personal key.
+                 */
+                user_id: string | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
@@ -9954,10 +12643,47 @@ export interface components {
                  */
                 id: string;
                 invited_until: components["schemas"]["Timestamp"] | null;
-                /** @description Linked GitHub and Telegram identities that can act for the account. Only for admins. */
+                /** @description Linked identities that can act for the account. Only for admins. */
                 known_at: string[];
                 last_sign_in_at: components["schemas"]["Timestamp"] | null;
                 role: components["schemas"]["AppRole"] | null;
+                suspended_at: components["schemas"]["Timestamp"] | null;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
+        Page_ReportRow: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                /**
+                 * Format: int64
+                 * @description How many calls were settled.
+                 */
+                calls: number;
+                /**
+                 * Format: date
+                 * @example 2027-01-31
+                 */
+                day: string | null;
+                /** @description Shown to admins, billing users and that user. */
+                email: string | null;
+                key: string | null;
+                /** Format: uuid */
+                key_id: string | null;
+                /** @description The name of the model or other service. */
+                model: string | null;
+                /** @example 2027-01 */
+                month: string | null;
+                project: string | null;
+                spent_usd: components["schemas"]["Usd"];
+                /** @description The value of the tag that the report is grouped by. */
+                tag: string | null;
+                /**
+                 * Format: uuid
+                 * @description The owner of the personal key, or the user who created the task or its ancestor.
+                 */
+                user_id: string | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
@@ -10110,6 +12836,10 @@ export interface components {
                 id: string;
                 name: string;
                 period: components["schemas"]["BudgetPeriod"];
+                /** @description Whether projects share it. Members then see their own project's spending, and no budget. */
+                shared: boolean;
+                /** @description The projects that it is limited to. Shown to admins of the installation. */
+                shared_with: string[] | null;
                 spent_usd: components["schemas"]["Usd"];
                 status: components["schemas"]["ServiceState"];
                 /** Format: uuid */
@@ -10179,6 +12909,10 @@ export interface components {
                 name: string;
                 period: components["schemas"]["BudgetPeriod"];
                 remaining_usd: components["schemas"]["Usd"] | null;
+                /** @description Whether projects share it. Members then see their own project's spending, and no budget. */
+                shared: boolean;
+                /** @description The projects that it is limited to. Shown to admins of the installation. */
+                shared_with: string[] | null;
                 spent_usd: components["schemas"]["Usd"];
                 status: components["schemas"]["ServiceState"];
                 substitute_name: string | null;
@@ -10402,6 +13136,11 @@ export interface components {
                 finished_at: components["schemas"]["Timestamp"] | null;
                 /** Format: uuid */
                 id: string;
+                /**
+                 * Format: uuid
+                 * @description The gateway key that made the call.
+                 */
+                key_id: string | null;
                 outcome: components["schemas"]["ToolCallOutcome"];
                 /** Format: uuid */
                 replay_of: string | null;
@@ -10507,6 +13246,27 @@ export interface components {
             next_cursor: string | null;
         };
         /** @description One page of a list. */
+        Page_WebhookMessage: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                created_at: components["schemas"]["Timestamp"];
+                /** @description The event's data, without the project, link and alert sentence that are added when sending. */
+                data: unknown;
+                /** @description The latest 20, newest first. */
+                deliveries: components["schemas"]["OutgoingDelivery"][];
+                /**
+                 * Format: uuid
+                 * @description The header `webhook-id`.
+                 */
+                id: string;
+                next_attempt_at: components["schemas"]["Timestamp"] | null;
+                status: components["schemas"]["WebhookMessageStatus"];
+                type: string;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
         Page_Workflow: {
             /** @description At most `limit`; fewer where they are large. */
             items: {
@@ -10557,10 +13317,11 @@ export interface components {
              */
             id: string;
             invited_until: components["schemas"]["Timestamp"] | null;
-            /** @description Linked GitHub and Telegram identities that can act for the account. Only for admins. */
+            /** @description Linked identities that can act for the account. Only for admins. */
             known_at: string[];
             last_sign_in_at: components["schemas"]["Timestamp"] | null;
             role: components["schemas"]["AppRole"] | null;
+            suspended_at: components["schemas"]["Timestamp"] | null;
         };
         /** @description A user's role. */
         PersonRole: {
@@ -10645,10 +13406,49 @@ export interface components {
             /** @example about:blank */
             type: string;
         };
+        /** @description A team's space in the installation. */
+        Project: {
+            archived_at: components["schemas"]["Timestamp"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            id: string;
+            /** @example support */
+            name: string;
+            /** @description The lowest role that may read prompts and tool results. */
+            prompt_role: components["schemas"]["AppRole"];
+            role: components["schemas"]["AppRole"] | null;
+        };
+        /** @description Changes to a project. Omitted fields are unchanged. */
+        ProjectChanges: {
+            /** @description An archived project keeps its history and accepts no new work. */
+            archived?: boolean | null;
+            prompt_role?: components["schemas"]["AppRole"] | null;
+        };
+        /** @description A user with a role in a project. */
+        ProjectMember: {
+            email: string;
+            /** @description Whether a group of the identity provider granted the role. */
+            from_group: boolean;
+            role: components["schemas"]["AppRole"];
+            /**
+             * Format: uuid
+             * @description Null until a confirmed account has the address.
+             */
+            user_id: string | null;
+        };
+        /** @description The members of a project, by email address. */
+        ProjectMembers: {
+            items: components["schemas"]["ProjectMember"][];
+        };
+        /** @description The caller's projects. */
+        Projects: {
+            items: components["schemas"]["Project"][];
+        };
         /** @description Ways to sign in. */
         Providers: {
             email: boolean;
             github: boolean;
+            oidc: boolean;
         };
         /** @description A key of the curve P-256. */
         PublishedKey: {
@@ -10807,6 +13607,45 @@ export interface components {
              */
             call_id: string;
             explanation: string;
+        };
+        /**
+         * @description A row of a cost report. A field is null if the report is not grouped by it, or if the spending
+         *     had no user, key or tag.
+         */
+        ReportRow: {
+            /**
+             * Format: int64
+             * @description How many calls were settled.
+             */
+            calls: number;
+            /**
+             * Format: date
+             * @example 2027-01-31
+             */
+            day?: string | null;
+            /** @description Shown to admins, billing users and that user. */
+            email?: string | null;
+            key?: string | null;
+            /** Format: uuid */
+            key_id?: string | null;
+            /** @description The name of the model or other service. */
+            model?: string | null;
+            /** @example 2027-01 */
+            month?: string | null;
+            project?: string | null;
+            spent_usd: components["schemas"]["Usd"];
+            /** @description The value of the tag that the report is grouped by. */
+            tag?: string | null;
+            /**
+             * Format: uuid
+             * @description The owner of the personal key, or the user who created the task or its ancestor.
+             */
+            user_id?: string | null;
+        };
+        /** @description A request that waits in the inbox. */
+        RequestedAllowance: {
+            /** Format: uuid */
+            approval_id: string;
         };
         /** @description The end of a stop or pause. */
         Resumption: {
@@ -11141,6 +13980,10 @@ export interface components {
             id: string;
             name: string;
             period: components["schemas"]["BudgetPeriod"];
+            /** @description Whether projects share it. Members then see their own project's spending, and no budget. */
+            shared: boolean;
+            /** @description The projects that it is limited to. Shown to admins of the installation. */
+            shared_with: string[] | null;
             spent_usd: components["schemas"]["Usd"];
             status: components["schemas"]["ServiceState"];
             /** Format: uuid */
@@ -11214,6 +14057,10 @@ export interface components {
             name: string;
             period: components["schemas"]["BudgetPeriod"];
             remaining_usd: components["schemas"]["Usd"] | null;
+            /** @description Whether projects share it. Members then see their own project's spending, and no budget. */
+            shared: boolean;
+            /** @description The projects that it is limited to. Shown to admins of the installation. */
+            shared_with: string[] | null;
             spent_usd: components["schemas"]["Usd"];
             status: components["schemas"]["ServiceState"];
             substitute_name: string | null;
@@ -11287,6 +14134,16 @@ export interface components {
             amount_usd?: components["schemas"]["Usd"] | null;
             usage?: Record<string, never> | null;
         };
+        /** @description Which projects can use a service. */
+        Sharing: {
+            /** @description Project names. Omit it for all projects. */
+            projects?: string[] | null;
+            /**
+             * @description If false, only the project `default` can use it.
+             * @default true
+             */
+            shared?: boolean;
+        };
         /** @description Something that has a short id. */
         ShortIdMatch: {
             /** Format: uuid */
@@ -11298,10 +14155,14 @@ export interface components {
         ShortIdMatches: {
             items: components["schemas"]["ShortIdMatch"][];
         };
-        /** @description What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`. */
+        /**
+         * @description What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
+         *     or `device_code`.
+         */
         SignIn: {
             auth_code?: string | null;
             code_verifier?: string | null;
+            device_code?: string | null;
             email?: string | null;
             /** Format: password */
             password?: string | null;
@@ -11314,6 +14175,8 @@ export interface components {
             external: components["schemas"]["Providers"];
             /** @description Always false: an address is confirmed by an email link. */
             mailer_autoconfirm: boolean;
+            /** @description The name of the OpenID Connect provider, if there is one. */
+            oidc_name?: string | null;
         };
         /** @description A new account. */
         SignUpRequest: {
@@ -11328,6 +14191,23 @@ export interface components {
              * @description 8 to 1,000 characters.
              */
             password: string;
+        };
+        /** @description The channel for a project's alerts and approval requests. */
+        SlackChannel: {
+            /**
+             * @description The channel's ID.
+             * @example C0123456789
+             */
+            channel: string;
+        };
+        /** @description How Slack is set up for the caller and the current project. */
+        SlackStatus: {
+            /** @description The ID of the project's channel. */
+            channel: string | null;
+            /** @description Whether the installation has a Slack app. */
+            is_enabled: boolean;
+            /** @description Whether the caller's account is linked to a Slack user. */
+            is_linked: boolean;
         };
         /** @description Snoozes an item for the caller only. */
         Snooze: {
@@ -11478,6 +14358,11 @@ export interface components {
         Stop: {
             /** Format: uuid */
             id: string;
+            /**
+             * Format: uuid
+             * @description The project that it applies to; null for all projects.
+             */
+            project_id: string | null;
             reason: string | null;
             scope: components["schemas"]["StopScope"];
             /**
@@ -11496,7 +14381,7 @@ export interface components {
         };
         /** @description What is stopped at this moment. */
         Stops: {
-            /** @description Whether everything is stopped. */
+            /** @description Whether everything in the current project is stopped. */
             stopped: boolean;
             /** @description All stops and pauses, the latest first; at most 1000. */
             stops: components["schemas"]["Stop"][];
@@ -11856,6 +14741,11 @@ export interface components {
             finished_at: components["schemas"]["Timestamp"] | null;
             /** Format: uuid */
             id: string;
+            /**
+             * Format: uuid
+             * @description The gateway key that made the call.
+             */
+            key_id: string | null;
             outcome: components["schemas"]["ToolCallOutcome"];
             /** Format: uuid */
             replay_of: string | null;
@@ -12108,6 +14998,62 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @description A URL that receives a project's events. */
+        WebhookEndpoint: {
+            created_at: components["schemas"]["Timestamp"];
+            disabled_reason: string | null;
+            events: string[];
+            failing_since: components["schemas"]["Timestamp"] | null;
+            format: components["schemas"]["WebhookFormat"];
+            /** Format: uuid */
+            id: string;
+            /** @description The signing secret. Null except in the response that creates or rotates it. */
+            secret: string | null;
+            status: components["schemas"]["WebhookEndpointStatus"];
+            /** @description The path of a Slack URL is hidden. */
+            url: string;
+        };
+        /** @description Changes to an endpoint. An omitted field keeps its value. */
+        WebhookEndpointChanges: {
+            enabled?: boolean | null;
+            events?: string[] | null;
+            url?: string | null;
+        };
+        /** @description All endpoints of a project. */
+        WebhookEndpoints: {
+            items: components["schemas"]["WebhookEndpoint"][];
+        };
+        /**
+         * @description An endpoint is failing from a failed delivery until the next successful one.
+         * @enum {string}
+         */
+        WebhookEndpointStatus: "active" | "failing" | "disabled";
+        /**
+         * @description The request body that an endpoint receives.
+         * @enum {string}
+         */
+        WebhookFormat: "json" | "slack";
+        /** @description One event for one endpoint. */
+        WebhookMessage: {
+            created_at: components["schemas"]["Timestamp"];
+            /** @description The event's data, without the project, link and alert sentence that are added when sending. */
+            data: unknown;
+            /** @description The latest 20, newest first. */
+            deliveries: components["schemas"]["OutgoingDelivery"][];
+            /**
+             * Format: uuid
+             * @description The header `webhook-id`.
+             */
+            id: string;
+            next_attempt_at: components["schemas"]["Timestamp"] | null;
+            status: components["schemas"]["WebhookMessageStatus"];
+            type: string;
+        };
+        /**
+         * @description A message has failed when it has no retries left.
+         * @enum {string}
+         */
+        WebhookMessageStatus: "pending" | "delivered" | "failed";
         /** @description The same with its manifest. */
         WholeItem: components["schemas"]["Item"] & {
             /**
