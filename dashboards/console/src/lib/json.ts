@@ -91,7 +91,6 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "before",
   "catalog",
   "configuration",
-  "data",
   "default_value",
   "definition",
   "detail",
