@@ -20,6 +20,8 @@ create table devart_private.slack_link_codes (
 comment on table devart_private.slack_link_codes is 'Single-use codes that link a Slack user.';
 
 create table devart_private.slack_channels (
+    -- For the audit log.
+    id uuid not null default gen_random_uuid(),
     project_id uuid primary key constraint slack_channels_project_id_fkey
         references devart.projects (id) on delete cascade,
     channel text not null
