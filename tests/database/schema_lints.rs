@@ -221,7 +221,7 @@ const LINTS: &[(&str, &str)] = &[
         "what people may change is asked by its area, so that scripts change what they are for",
         "select policyname::text from pg_policies
          where schemaname = 'devart' and 'authenticated' = any (roles) and cmd <> 'SELECT'
-           and concat(qual, with_check) not like '%may_write(%'",
+           and permissive = 'PERMISSIVE' and concat(qual, with_check) not like '%may_write(%'",
     ),
     (
         "definer functions pin their path and belong to devart_owner",

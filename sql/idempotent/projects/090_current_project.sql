@@ -156,7 +156,7 @@ begin
     where p.id = p_project_id and p.archived_at is not null;
     if found then
         raise exception 'The project "%" is archived and accepts no new work.', v_name
-            using errcode = '55000';
+            using errcode = '55000', detail = '{"field": "project"}';
     end if;
 end
 $$;

@@ -234,20 +234,20 @@ begin
              select left(min(p.id::text), 24) || right(gen_random_uuid()::text, 12) as id,
                     p.service_id, p.window_id, p.budget_window_ids, p.delegated_from, p.is_spent,
                     date_trunc(''day'', p.created_at, ''UTC'') as day, sum(p.usd) as usd,
-                    count(*) as rows
+                    count(*) as rows, p.project_id
              from parts p
              group by p.service_id, p.window_id, p.budget_window_ids, p.delegated_from, p.is_spent,
-                      date_trunc(''day'', p.created_at, ''UTC'')
+                      date_trunc(''day'', p.created_at, ''UTC''), p.project_id
          ), summed as (
              insert into devart_private.charges_kept (
                  id, service_id, window_id, budget_window_ids, delegated_from, created_at,
-                 amount_usd, kind, reason)
+                 amount_usd, kind, reason, project_id)
              select s.id::uuid, s.service_id, s.window_id, s.budget_window_ids, s.delegated_from,
                     s.day,
                     case when s.is_spent then s.usd else abs(s.usd) end,
                     case when s.is_spent then ''settle'' when s.usd > 0 then ''hold''
                          else ''release'' end::devart.charge_kind,
-                    format(''sum of %%s rows'', s.rows)
+                    format(''sum of %%s rows'', s.rows), s.project_id
              from sums s where s.usd <> 0
          )
          select count(*) over (), (b.c).id from batch b order by (b.c).id desc limit 1', p_part)
