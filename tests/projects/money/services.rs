@@ -4,6 +4,7 @@ use anyhow::Result;
 
 use super::Company;
 use crate::money::costs::add_up;
+use crate::support::run_sql;
 
 #[tokio::test]
 async fn members_see_only_their_projects_spending_on_a_shared_service() -> Result<()> {
@@ -123,5 +124,26 @@ async fn a_task_waits_when_its_service_is_no_longer_shared_with_its_project() ->
         .run(it.support.admin, "select status from devart.tasks")
         .await?;
     assert_eq!(status, "AWAITING_APPROVAL");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_sums_that_replace_old_charges_stay_in_their_projects() -> Result<()> {
+    let it = Company::create().await?;
+    it.charge(&it.support, 2).await?;
+    it.charge(&it.support, 1).await?;
+    it.charge(&it.sales, 40).await?;
+    let thin = "select devart_private.make_successor('charges', '-infinity', 'infinity');
+        select devart_private.thin_charges(
+            'devart.charges', 100, '00000000-0000-0000-0000-000000000000', 0)";
+    run_sql(&mut it.db.session().await?, thin.to_owned()).await?;
+    let sums: Vec<String> = sqlx::query_scalar(
+        "select p.name || ' ' || sum(k.amount_usd)::int
+         from devart_private.charges_kept k join devart.projects p on p.id = k.project_id
+         where k.reason like 'sum of %' group by p.name order by p.name",
+    )
+    .fetch_all(&it.db.owner)
+    .await?;
+    assert_eq!(sums, ["sales 40", "support 3"]);
     Ok(())
 }
