@@ -88,6 +88,14 @@ begin
             'charge_id', format('No charge has the id %s.', p_charge_id), 'P0002');
     end if;
     perform devart_private.require_service_manager(v_charge.service_id);
+    -- Lowering the charge would have the effect of raising these budgets.
+    if devart_private.is_api_caller() and not devart.may_administer('money') and exists (
+        select from devart.budgets b
+        where b.scope in ('project', 'total') and b.window_id = any (v_charge.budget_window_ids)
+    ) then
+        perform devart_private.refuse_installation_limit(
+            'correct a charge that counts toward the project''s budget or the total');
+    end if;
     if v_charge.kind not in ('settle', 'overage') then
         perform devart_private.refuse_argument(
             'charge_id',

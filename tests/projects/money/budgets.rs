@@ -146,3 +146,27 @@ async fn a_key_budget_limits_that_key_and_is_set_in_its_project() -> Result<()> 
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_projects_admin_cannot_refill_its_budget_by_correcting_charges() -> Result<()> {
+    let it = Company::create().await?;
+    let (admin, agent) = (it.support.admin, it.support.agent);
+    let create = "insert into devart.service_registry (name) values ('crm') returning id";
+    let crm = it.run(admin, create).await?;
+    let charge = |usd: i32| format!("select devart.charge_service('{crm}', {usd}) -> 'success'");
+    let correct = |usd: i32| {
+        format!(
+            "select count(*) from devart.charges c, devart.correct_charge(c.id, 0, 'refund')
+             where c.amount_usd = {usd}"
+        )
+    };
+    it.expect(&[
+        (agent, charge(1).as_str(), "true"),
+        (admin, correct(1).as_str(), "1"),
+        (it.root, LIMIT_SUPPORT, "project"),
+        (agent, charge(3).as_str(), "true"),
+        (admin, correct(3).as_str(), "42501"),
+        (admin, "select spent_usd::int from devart.budgets", "3"),
+    ])
+    .await
+}
