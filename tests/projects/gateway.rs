@@ -237,3 +237,38 @@ async fn a_stopped_or_archived_project_makes_no_new_calls() -> Result<()> {
     queue::complete(&world.db.owner, &claim).await?;
     Ok(())
 }
+
+/// Any supervisor can issue a key for any agent.
+#[tokio::test]
+async fn an_agent_reads_no_prompts_that_supervisors_may_not_read() -> Result<()> {
+    let world = World::start().await?;
+    let agent = world.support.agent(&world.db, "triage", &[]).await?;
+    let client = world.gateway.http.with_token(&agent.key);
+    chat(&client, "smart", "Hi").await?.expect(200);
+    world.sql(CREATE_TASK).await?;
+    let mut session = world.db.session_as(agent.caller()).await?;
+    let claim = queue::claim(&world.db.owner, agent.id)
+        .await?
+        .context("a task")?;
+    let call_tool = format!(
+        "select devart.begin_tool_call('{}', '{}', tool => 'look_up', arguments => '{{}}',
+             occurrence => 1, effect => 'pure', approval => false)",
+        claim.task_id, claim.lease_token
+    );
+    run_sql(&mut session, call_tool).await?;
+    for (role, expected) in [("supervisor", (1, 1)), ("admin", (0, 0))] {
+        world
+            .sql(&format!(
+                "update devart.projects set prompt_role = '{role}'"
+            ))
+            .await?;
+        let read: (i64, i64) = sqlx::query_as(
+            "select count(*), (select count(*) from devart.tool_calls)
+             from devart.model_calls c, devart.model_call_bodies(c.id)",
+        )
+        .fetch_one(&mut session)
+        .await?;
+        assert_eq!(read, expected, "{role}");
+    }
+    Ok(())
+}

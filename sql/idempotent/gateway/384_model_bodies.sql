@@ -87,8 +87,8 @@ begin
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
     cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
     where c.id = model_call_bodies.call_id
+      and (devart.reads_prompts() or c.user_id = devart.my_user_id())
       and (devart_private.sees_project(c.project_id)
-               and (devart.reads_prompts() or c.user_id = devart.my_user_id())
            or c.agent_id = devart.my_agent_id() or devart.is_my_task(c.task_id));
 end
 $$;

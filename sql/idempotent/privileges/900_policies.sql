@@ -153,8 +153,9 @@ create policy tool_calls_read on devart.tool_calls for select to authenticated
                 -- Approvers must see the arguments.
                 or outcome = 'waiting'));
 create policy tool_calls_read_own on devart.tool_calls for select to devart_agent
-    using (task_id is null and agent_id = (select devart.my_agent_id())
-           or devart.is_my_task(task_id));
+    using ((select devart.reads_prompts())
+           and (task_id is null and agent_id = (select devart.my_agent_id())
+                or devart.is_my_task(task_id)));
 
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated

@@ -54,6 +54,7 @@ end
 $$;
 
 -- Whether the caller's role may read the prompts and tool results of the current project.
+-- An agent counts as a supervisor, because any supervisor can issue its keys.
 create or replace function devart.reads_prompts()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -61,6 +62,8 @@ begin
     return not devart_private.is_api_caller() or exists (
         select from devart.projects p
         where p.id = (select devart.current_project())
-          and (select devart.get_my_role()) <= p.prompt_role);
+          and p.prompt_role >= (select case
+              when coalesce(devart.my_agent_id(), devart.my_task_id()) is null
+              then devart.get_my_role() else 'supervisor' end));
 end
 $$;
