@@ -100,3 +100,21 @@ async fn a_shared_service_is_stopped_for_one_project_and_paused_by_none() -> Res
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_stop_alerts_the_projects_that_it_holds_up() -> Result<()> {
+    let (db, mut a, mut b) = two_teams().await?;
+    let stops = format!(
+        "select {STOP}; select {RESUME};
+         select devart.pause('service', s.id)
+         from devart.share_service(devart_private.shared_service('model'), true, array['{}']) s",
+        a.project.name
+    );
+    run_sql(&mut db.session().await?, stops).await?;
+    value(&mut a.user, STOP).await?;
+    for (team, alerts) in [(&mut a, 4), (&mut b, 2)] {
+        let count = "select count(*) from devart.alerts where key = 'stop'";
+        assert_eq!(value(&mut team.user, count).await?, alerts);
+    }
+    Ok(())
+}

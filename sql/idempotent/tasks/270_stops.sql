@@ -185,9 +185,10 @@ $$;
 
 -- Tells people that something was stopped or resumed.
 create or replace function devart_private.alert_stop(p_kind text, p_stop devart.stops)
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.alert(p_kind, 'stop', jsonb_build_object(
+begin
+    perform devart_private.alert(p_kind, 'stop', jsonb_build_object(
         'scope', p_stop.scope, 'scope_id', p_stop.scope_id, 'reason', p_stop.reason,
         'actor', devart_private.actor(),
         'name', case p_stop.scope
@@ -197,7 +198,13 @@ set search_path = pg_catalog, pg_temp as $$
                 (select s.name from devart.service_registry s where s.id = p_stop.scope_id)
             when 'task' then
                 (select left(t.title, 200) from devart.tasks t where t.id = p_stop.scope_id)
-        end), coalesce(p_stop.project_id, devart.default_project()))
+        end), a.id)
+    from devart.projects a
+    where a.id = coalesce(p_stop.project_id, devart.default_project())
+       -- The installation's stop is announced in every project that it holds up.
+       or p_stop.project_id is null and a.archived_at is null
+          and (p_stop.scope = 'all' or devart_private.service_usable(p_stop.scope_id, a.id));
+end
 $$;
 
 -- Puts a stop in force; for one that is in force already only its reason changes, if one is given,
