@@ -74,6 +74,8 @@ fn charge_service(
         idempotency::once(session, owner, idempotency_key.clone(), request, || {
             if spent {
                 unreserved::check("amount_usd", amount)?;
+            } else {
+                payer.require_active(session);
             }
             let ask = Ask {
                 session,

@@ -26,6 +26,12 @@ statement!(
     [UUIDOID, UUIDOID]
 );
 
+statement!(
+    REQUIRE_ACTIVE,
+    "select devart_private.require_active_payer($1, $2)",
+    [UUIDOID, UUIDOID]
+);
+
 /// Who has a task in hand.
 const IN_HAND: &str =
     "select (t.agent_id, t.lease_token, t.status)::text from devart.tasks t where t.id = $1";
@@ -106,6 +112,14 @@ impl Payer {
             service: Some(service_id),
             task: self.task_id,
             ..Work::default()
+        }
+    }
+
+    /// Raises 55000 for new spending in an archived project, unless it is for a task.
+    pub fn require_active(&self, session: &Session) {
+        if self.task_id.is_none() && self.project_id != projects::default() {
+            let arguments = [self.project_id.into(), self.agent_id.into()];
+            REQUIRE_ACTIVE.with(|statement| statement.rows(session, &arguments).len());
         }
     }
 

@@ -110,6 +110,7 @@ fn reserve_charge(
         let mut is_kept = true;
         let answer = idempotency::once(session, owner, idempotency_key.clone(), request, || {
             is_kept = false;
+            payer.require_active(session);
             let estimate = || estimate::of(session, service_id, task_id).map(Cost::of_amount);
             let Some(cost) = cost.or_else(estimate) else {
                 return Ok((no_estimate(session, service_id, &payer)?, false));

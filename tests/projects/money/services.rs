@@ -147,3 +147,31 @@ async fn the_sums_that_replace_old_charges_stay_in_their_projects() -> Result<()
     assert_eq!(sums, ["sales 40", "support 3"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn an_archived_project_spends_only_to_finish_its_tasks() -> Result<()> {
+    let it = Company::create().await?;
+    let agent = it.support.agent;
+    let archive = r#"select name from devart.update_project('support', '{"archived": true}')"#;
+    let reserve = "select devart.reserve_charge($smart, 1) -> 'admitted'";
+    let spend = "select devart.charge_service($smart, 1, spent => false) -> 'success'";
+    it.expect(&[
+        (
+            it.support.admin,
+            "select status from devart.create_task('t')",
+            "TODO",
+        ),
+        (it.root, archive, "support"),
+        (agent, reserve, "55000"),
+        (agent, spend, "55000"),
+        (
+            agent,
+            "select devart.charge_service($smart, 1) -> 'success'",
+            "true",
+        ),
+        (it.sales.agent, reserve, "true"),
+        (agent, "select count(*) from devart.claim_tasks()", "1"),
+        (agent, reserve, "true"),
+    ])
+    .await
+}
