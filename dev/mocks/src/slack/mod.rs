@@ -104,7 +104,7 @@ impl MockSlack {
         let trigger = format!("trigger-{}", self.envelopes);
         lock(&self.shared).triggers.insert(trigger.clone());
         let payload = json!({
-            "type": "block_actions", "user": {"id": user, "team_id": "T1"},
+            "type": "block_actions", "user": enterprise_user(user), "team": {"id": "T1"},
             "trigger_id": trigger, "actions": [button],
         });
         self.deliver("interactive", payload).await.map(drop)
@@ -119,8 +119,10 @@ impl MockSlack {
             .context("an action_id")?;
         let mut view = dialog.clone();
         view["state"]["values"][block][action] = json!({"type": "plain_text_input", "value": text});
-        let user = json!({"id": user, "team_id": "T1"});
-        let payload = json!({"type": "view_submission", "user": user, "view": view});
+        let payload = json!({
+            "type": "view_submission", "user": enterprise_user(user), "team": {"id": "T1"},
+            "view": view,
+        });
         self.deliver("interactive", payload).await.map(drop)
     }
 
@@ -166,6 +168,11 @@ impl MockSlack {
             }
         }
     }
+}
+
+/// In an Enterprise organization, a user's `team_id` is the organization's ID.
+fn enterprise_user(id: &str) -> Value {
+    json!({"id": id, "team_id": "E1"})
 }
 
 impl Drop for MockSlack {

@@ -45,7 +45,7 @@ impl Interactions {
         match (text(&payload["type"]), text(&action["action_id"])) {
             ("block_actions", "approve") => {
                 let target: Target = serde_json::from_str(text(&action["value"]))?;
-                self.vote(&payload["user"], target, "approve", None).await
+                self.vote(payload, target, "approve", None).await
             }
             ("block_actions", "reject") => {
                 let target: Target = serde_json::from_str(text(&action["value"]))?;
@@ -57,7 +57,7 @@ impl Interactions {
             ("view_submission", _) => {
                 let target: Target = serde_json::from_str(text(&view["private_metadata"]))?;
                 let reason = view["state"]["values"]["reason"]["reason"]["value"].as_str();
-                self.vote(&payload["user"], target, "reject", reason).await
+                self.vote(payload, target, "reject", reason).await
             }
             _ => Ok(()),
         }
@@ -65,14 +65,16 @@ impl Interactions {
 
     async fn vote(
         &self,
-        user: &Value,
+        payload: &Value,
         target: Target,
         decision: &str,
         reason: Option<&str>,
     ) -> Result<()> {
+        // In an Enterprise organization, `user.team_id` is not the workspace that commands name.
+        let (team, user) = (&payload["team"], &payload["user"]);
         let refusal: sqlx::Result<Option<String>> =
             sqlx::query_scalar("select devart_private.decide_by_slack($1, $2, $3, $4, $5)")
-                .bind(slack_user(&user["team_id"], &user["id"]))
+                .bind(slack_user(&team["id"], &user["id"]))
                 .bind(target.approval)
                 .bind(target.digest)
                 .bind(decision)
