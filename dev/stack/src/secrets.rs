@@ -234,13 +234,19 @@ fn extra(
 ) -> BTreeMap<String, String> {
     let added = recorded.iter().filter(|(name, _)| !is_ours(name));
     let of_bridges = chosen.iter().filter(|(name, _)| {
-        let mut settings = BRIDGES.iter().flat_map(Bridge::settings);
-        (settings.any(|it| it == *name) || gateway::is_of_provider(name)) && !is_ours(name)
+        is_recorded(name) && !is_ours(name) && !file_only_settings().any(|it| it == name.as_str())
     });
     added
         .chain(of_bridges)
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()
+}
+
+/// The settings that come only from `.env` and are not recorded. A shell may have these names for
+/// other programs, and removing a line must end the export or access that it allowed.
+pub fn file_only_settings() -> impl Iterator<Item = &'static str> {
+    let notify = BRIDGES.iter().filter(|bridge| bridge.name == "notify");
+    notify.flat_map(Bridge::settings)
 }
 
 fn is_ours(name: &str) -> bool {
@@ -350,6 +356,19 @@ mod tests {
         assert!(later.is_set("TELEGRAM_BOT_TOKEN"));
         let nothing = Secrets::settle(&BTreeMap::new(), &BTreeMap::new());
         assert!(!nothing.is_set("TELEGRAM_BOT_TOKEN"));
+    }
+
+    #[test]
+    fn the_settings_of_webhooks_slack_and_traces_are_not_recorded() {
+        for name in [
+            "OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT",
+            "SLACK_BOT_TOKEN",
+            "WEBHOOK_ALLOWED_NETWORKS",
+        ] {
+            let chosen = BTreeMap::from([(name.to_owned(), "value".to_owned())]);
+            let settled = Secrets::settle(&chosen, &BTreeMap::new());
+            assert!(!record(&settled).contains_key(name), "{name}");
+        }
     }
 
     #[test]

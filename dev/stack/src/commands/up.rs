@@ -50,6 +50,11 @@ pub async fn run(
             other.display()
         );
     }
+    for name in crate::secrets::file_only_settings() {
+        if layout.explicit(name).is_some() && !layout.env_overrides()?.contains_key(name) {
+            say!("  {name} in the environment is ignored; devart-notify reads it from .env");
+        }
+    }
     let changed = if options.setup {
         setup::run(layout, false)?
     } else {
