@@ -103,3 +103,33 @@ async fn an_invalid_setting_of_slack_or_traces_is_named() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_bot_token_alone_leaves_slack_off_and_the_service_running() -> Result<()> {
+    let (db, slack) = (Database::create().await?, MockSlack::start().await?);
+    db.set("outbox_topics", json!(["notify.slack"])).await?;
+    let variables = [
+        ("SLACK_API_URL", slack.url.as_str()),
+        ("SLACK_BOT_TOKEN", BOT_TOKEN),
+    ];
+    let bridge = notify::start(&db.bridge_url("notify"), &variables).await?;
+    until(&db, "select not is_enabled from devart.slack_status()").await;
+    let (status, log) = bridge.stop().await;
+    assert!(status.success() && log.contains("SLACK_APP_TOKEN"), "{log}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_an_admin_of_both_projects_lets_them_share_a_channel() -> Result<()> {
+    let db = Database::create().await?;
+    let set = "select devart.set_slack_channel('C0123456789')";
+    sql(&db, set).await?;
+    let project = Project::create(&db, "support").await?;
+    let set = format!("set devart.project = 'support'; {set}");
+    let mut of_one = db.session_as(project.member(&db, "admin").await?).await?;
+    let refused = run_sql(&mut of_one, set.clone()).await;
+    assert!(refused.is_err_and(|it| it.to_string().contains("Another project")));
+    let mut of_both = db.session_as(db.person("admin").await?).await?;
+    run_sql(&mut of_both, set).await?;
+    Ok(())
+}

@@ -56,6 +56,13 @@ begin
     elsif set_slack_channel.channel !~ '^[CG][A-Z0-9]{6,30}$' then
         perform devart_private.refuse_argument('channel',
             'must be a channel ID such as C0123456789, which Slack shows in the channel details');
+    elsif devart_private.is_api_caller() and exists (
+        select from devart_private.slack_channels c
+        where c.channel = set_slack_channel.channel and c.project_id <> v_project_id
+          and devart_private.role_in(c.project_id, devart.my_user_id()) is distinct from 'admin'
+    ) then
+        perform devart_private.refuse_argument('channel',
+            'Another project uses this channel. Only an admin of both projects can share it.');
     end if;
     insert into devart_private.slack_channels (project_id, channel)
     values (v_project_id, set_slack_channel.channel)
