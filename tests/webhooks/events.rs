@@ -48,7 +48,11 @@ async fn events_have_a_sentence_and_the_official_library_verifies_them() -> Resu
     for (kind, words, page) in [
         ("task.done", "Task \"Deploy «ü»\" is done.", task.as_str()),
         ("run.cancelled", "\"greet\" was cancelled.", "/runs/"),
-        ("approval.requested", "«ü»\" needs approval.", "/inbox"),
+        (
+            "approval.requested",
+            "«ü»\" needs approval.",
+            "/inbox?item=",
+        ),
         ("approval.approved", "«ü»\" was approved.", task.as_str()),
         ("budget.threshold", "search", "/services/"),
         ("alert.budget_threshold", "search", "/services/"),
@@ -156,6 +160,8 @@ async fn a_slack_endpoint_gets_alerts_as_inert_text_and_its_url_is_hidden() -> R
     let requests = receiver.wait_for(1).await;
     let body = &requests[0]["event"];
     assert!(body.to_string().contains("overspending"), "{body}");
+    let link = format!("<{CONSOLE}/|Open console>");
+    assert!(body["blocks"].to_string().contains(&link), "{body}");
     assert!(!text(&body["text"]).contains("<!channel>"), "{body}");
     Ok(())
 }

@@ -111,7 +111,8 @@ begin
     where t.id = new.subject_id and t.project_id = new.project_id;
     perform devart_private.emit_webhook_event(
         new.project_id, v_type,
-        coalesce(case when new.status <> 'PENDING' then '/tasks/' || v_task_id end, '/inbox'),
+        coalesce(case when new.status <> 'PENDING' then '/tasks/' || v_task_id end,
+            '/inbox?item=' || new.id),
         jsonb_build_object(
             'message', devart_private.approval_sentence(new),
             'approval_id', new.id, 'subject', new.subject, 'status', new.status,

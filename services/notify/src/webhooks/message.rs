@@ -26,22 +26,37 @@ impl Message {
     pub fn body(self, format: &str, project: &str, links: &Links) -> String {
         let is_alert = self.data.contains_key("kind");
         let mut data = Value::Object(self.data);
+        let url = links.page(project, &self.page);
         if format == "slack" {
             let text = match is_alert {
                 true => describe(&data),
                 false => Text::default().plain(data["message"].as_str().unwrap_or_default()),
             };
-            return text.slack().to_string();
+            return for_slack(&text, project, &url).to_string();
         }
         if is_alert {
             data["message"] = describe(&data).to_string().into();
         }
         data["project"] = project.into();
-        data["url"] = links.page(project, &self.page).into();
+        data["url"] = url.into();
         let mut event = json!({"type": self.r#type, "timestamp": self.created_at});
         event["data"] = data;
         event.to_string()
     }
+}
+
+/// It ends with a link rather than a button, whose clicks an app would have to acknowledge.
+fn for_slack(text: &Text, project: &str, url: &str) -> Value {
+    let label = match project {
+        "default" => "Open console".to_owned(),
+        _ => format!("Open project {project}"),
+    };
+    let mut message = text.slack();
+    if let Some(blocks) = message["blocks"].as_array_mut() {
+        let link = json!({"type": "mrkdwn", "text": format!("<{url}|{label}>")});
+        blocks.push(json!({"type": "context", "elements": [link]}));
+    }
+    message
 }
 
 /// The header `webhook-signature`: one signature for each secret.
