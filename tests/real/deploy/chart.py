@@ -153,11 +153,12 @@ def check_external_database(scaler_query):
 
     command, job = container(objects("jobs", "external")["migration"])
     run(*command, env=job, cwd=scratch.path)
-    for name in ("realtime", "gateway", "api"):
+    for name in ("notify", "realtime", "gateway", "api"):
         command, env = container(objects("deployments", "external")[name])
         bind = f"127.0.0.1:{free_port()}"
         env = {key: re.sub(r"//[\w.-]+\.svc:", "//127.0.0.1:", it) for key, it in env.items()}
-        scratch.start(name, *command, env={**env, f"{name.upper()}_BIND": bind})
+        variable = "BRIDGE_BIND" if name == "notify" else f"{name.upper()}_BIND"
+        scratch.start(name, *command, env={**env, variable: bind})
         scratch.wait(name, lambda bind=bind: is_ready(f"http://{bind}"))
     complete_task(f"http://{bind}", job["ADMIN_EMAIL"], job["ADMIN_PASSWORD"])
 

@@ -33,7 +33,7 @@ with Scratch() as scratch:
             assert {"init"} < holders(secret), secret
     assert holders("API_BROKER_SECRET") == {"api", "rabbitmq"}
     assert "statement_timeout" in services["postgrest"]["environment"]["PGOPTIONS"]
-    for name in ("api", "cli"):
+    for name in ("api", "cli", "notify"):
         assert services[name]["environment"]["API_PUBLIC_URL"] == "http://127.0.0.1:8080"
     published = [port for service in services.values() for port in service.get("ports", [])]
     assert {port["host_ip"] for port in published} == {"127.0.0.1"}
