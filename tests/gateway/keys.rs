@@ -6,7 +6,7 @@ use crate::support::budget::{amount, usd};
 use crate::support::gateway::listed_models;
 use crate::support::http;
 
-/// A gateway and an API, with a viewer and an admin.
+/// A gateway and an API, with a viewer, an admin and an ample budget per member.
 struct Team {
     api: Api,
     member: Http,
@@ -17,6 +17,7 @@ struct Team {
 impl Team {
     async fn start() -> Result<Self> {
         let world = World::start().await?;
+        world.sql("select devart.set_member_budget(1000)").await?;
         let api = Api::start(&world.db).await?;
         Ok(Self {
             member: api.client(world.db.person("viewer").await?),
@@ -144,6 +145,28 @@ async fn a_secret_ends_by_rotation_expiry_revocation_or_its_owner_leaving() -> R
 }
 
 #[tokio::test]
+async fn a_viewer_of_default_spends_only_with_a_budget_from_an_admin() -> Result<()> {
+    let team = Team::start().await?;
+    let key = team.key(&team.member, "create laptop --budget 5").await?;
+    chat(&key, "Hi").await?.expect(200);
+    devart(&team.admin, "budget remove members").await?;
+    assert!(listed_models(&key).await?.is_empty());
+    refused(chat(&key, "Hi").await?, 403, "devart budget set members");
+    let body = json!({"name": "desktop", "budget_usd": 5});
+    let response = team.member.post("/api/keys", body).await?;
+    let command = response.text.split('`').nth(1).context("a command")?;
+    let command = command.trim_start_matches("devart ").to_owned();
+    refused(response, 409, "devart budget set user");
+    chat(&team.key(&team.admin, "create laptop").await?, "Hi")
+        .await?
+        .expect(200);
+
+    devart(&team.admin, &command).await?;
+    chat(&key, "Hi").await?.expect(200);
+    Ok(())
+}
+
+#[tokio::test]
 async fn only_its_owner_changes_a_personal_key_and_an_admin_can_revoke_it() -> Result<()> {
     let team = Team::start().await?;
     let key = team.key(&team.member, "create laptop").await?;
@@ -185,6 +208,7 @@ async fn bad_requests_are_refused_with_their_cause() -> Result<()> {
         let body = with(json!({"name": "new"}), members);
         refused(team.member.post("/api/keys", body).await?, status, cause);
     }
+    devart(&team.admin, "budget remove members").await?;
     let more = team
         .member
         .post("/api/keys/allowance/requests", json!({"amount_usd": 5}));

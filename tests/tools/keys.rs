@@ -22,6 +22,7 @@ async fn a_key_has_the_tools_that_the_rules_its_list_and_its_owners_role_allow()
         call(&supervisor, "mail/delete_all", json!({})).await?,
         "needs approval",
     );
+    world.sql("select devart.set_member_budget(1)").await?;
     for (role, arguments, cause) in [
         ("viewer", "'laptop'", "only read-only tools"),
         (
@@ -34,6 +35,13 @@ async fn a_key_has_the_tools_that_the_rules_its_list_and_its_owners_role_allow()
         assert_eq!(listed(&client).await?, ["look_up"]);
         fails(send_email(&client).await?, cause);
     }
+    let viewer = key(&world, "viewer", "'desktop'").await?;
+    world.sql("select devart.set_member_budget(null)").await?;
+    assert!(listed(&viewer).await?.is_empty());
+    fails(
+        call(&viewer, "mail/look_up", json!({})).await?,
+        "needs a budget",
+    );
     assert_eq!(world.received().len(), 1);
     Ok(())
 }

@@ -42,14 +42,42 @@ begin
 end
 $$;
 
+-- Why a member cannot use personal keys, or null. Viewers of the project "default" may date from
+-- before gateway keys, when the role only read. A key's budget does not count: its owner sets it.
+create or replace function devart_private.personal_key_refusal(
+    p_project_id uuid, p_user_id uuid, p_role devart.app_role
+)
+returns text language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_role <> 'viewer' or p_project_id <> devart.default_project() then
+        return null;
+    end if;
+    return (
+        select format(
+            'a viewer of the project "default" needs a budget to use personal keys. Ask an admin '
+            'to run `devart budget set user %s 50/month`, or for all members '
+            '`devart budget set members 50/month`',
+            coalesce((select nullif(u.email, '') from auth.users u where u.id = p_user_id),
+                p_user_id::text))
+        from devart.projects p
+        where p.id = p_project_id and p.member_budget_usd is null and not exists (
+            select from devart.budgets b
+            where b.scope = 'user'
+              and b.scope_id = devart_private.member_scope_id(p_project_id, p_user_id)));
+end
+$$;
+
 -- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
 -- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
--- owner. Locks the task, which comes first in the lock order.
+-- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
+-- order.
 drop function if exists devart_private.gateway_caller(uuid, text, bytea);
 create function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
-    out user_id uuid, out role devart.app_role, out models text[], out tools text[]
+    out user_id uuid, out role devart.app_role, out models text[], out tools text[],
+    out refusal text
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -71,6 +99,11 @@ begin
         where s.prefix = p_key_id and devart.constant_time_equals(s.key_sha256, p_secret)
           and k.revoked_at is null and coalesce(least(k.expires_at, s.expires_at) > now(), true)
           and (k.user_id is null or r.role is not null);
+        refusal := devart_private.personal_key_refusal(project_id, user_id, role);
+        if refusal is not null then
+            models := '{}';
+            tools := '{}';
+        end if;
     else
         select a.project_id, a.id into project_id, agent_id
         from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id

@@ -278,8 +278,8 @@ begin
         perform devart_private.note_key_use(v_call.key_id);
         if not devart_private.is_listed(p_model, v_caller.models) then
             return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
-                'this key may call ' || coalesce(
-                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model'));
+                coalesce(v_caller.refusal, 'this key may call ' || coalesce(
+                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model')));
         end if;
     end if;
     v_model := devart_private.model_serving(

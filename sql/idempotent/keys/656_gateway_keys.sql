@@ -79,7 +79,8 @@ begin
 end
 $$;
 
--- Errors: 22023, 23505 the name is taken, 42501, 53400 too many keys, 55000 an archived project.
+-- Errors: 22023, 23505 the name is taken, 42501, 53400 too many keys, 55000 an archived project or
+-- a viewer who needs a budget.
 create or replace function devart.create_gateway_key(
     name text, application boolean default false, budget_usd numeric default null,
     period devart.budget_period default null, models text[] default null, tools text[] default null,
@@ -92,6 +93,7 @@ declare
     v_project_id uuid := devart.current_project();
     v_secret text := devart_private.new_key_secret();
     v_user_id uuid;
+    v_refusal text;
     v_key devart.gateway_keys;
 begin
     perform devart_private.lock_own_account();
@@ -105,6 +107,10 @@ begin
         v_user_id := devart_private.person_with_role();
     end if;
     perform devart_private.require_active_project(v_project_id);
+    v_refusal := devart_private.personal_key_refusal(v_project_id, v_user_id, devart.get_my_role());
+    if v_refusal is not null then
+        raise exception 'The key was not created: %.', v_refusal using errcode = '55000';
+    end if;
     name := btrim(name);
     perform devart_private.check_length('name', coalesce(name, ''), 100);
     if name ~ '[[:cntrl:]]' then

@@ -126,7 +126,8 @@ begin
             then 'it needs approval, and only a task can wait for that. Use a task''s token.'
         when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
     v_problem := coalesce(
-        devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.', v_problem,
+        devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
+        v_caller.refusal || '.', v_problem,
         devart_private.key_tool_refusal(
             v_caller.tools, v_caller.role, p_server || '/' || p_tool, v_tool.effect));
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then

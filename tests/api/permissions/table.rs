@@ -30,7 +30,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     (
         "POST",
         "/api/keys",
-        r#"{"name": "{unique}"}"#,
+        r#"{"name": "{unique} {member_budget}"}"#,
         "-+++-------",
     ),
     ("PUT", "/api/keys/{gateway_key}", "{}", "---+-----+-"),
