@@ -167,6 +167,41 @@ async fn a_viewer_of_default_spends_only_with_a_budget_from_an_admin() -> Result
 }
 
 #[tokio::test]
+async fn a_reset_revokes_personal_keys_and_lists_the_application_keys_that_the_user_saw()
+-> Result<()> {
+    let team = Team::start().await?;
+    let other = team.api.client(team.world.db.person("admin").await?);
+    let personal = team.key(&team.admin, "create laptop --budget 5").await?;
+    let email = newest_key(&team.admin).await?["owner"].take();
+    let application = team.key(&team.admin, "create created --app").await?;
+    let unrelated = team.key(&other, "create laptop").await?;
+    for (user, command) in [
+        (&other, "key create rotated --app"),
+        (&team.admin, "key rotate rotated"),
+        (&team.admin, "key create replaced --app"),
+        (&other, "key rotate replaced"),
+        (&team.admin, "key set replaced --no-tools"),
+    ] {
+        devart(user, command).await?;
+    }
+    let owner = &team.world.db.owner;
+    sqlx::query("select devart_private.reset_password($1, 'h')")
+        .bind(email.as_str())
+        .execute(owner)
+        .await?;
+    for (key, status) in [(&personal, 401), (&application, 200), (&unrelated, 200)] {
+        chat(key, "Hi").await?.expect(status);
+    }
+    let listed: Vec<String> =
+        sqlx::query_scalar("select holder from devart_private.keys_given_out_by($1)")
+            .bind(email.as_str())
+            .fetch_all(owner)
+            .await?;
+    assert_eq!(listed, ["created", "rotated"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn only_its_owner_changes_a_personal_key_and_an_admin_can_revoke_it() -> Result<()> {
     let team = Team::start().await?;
     let key = team.key(&team.member, "create laptop").await?;

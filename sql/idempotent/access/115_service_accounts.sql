@@ -188,15 +188,21 @@ $$;
 -- The live keys that somebody has given out, by a script of theirs too, and may know: those of
 -- scripts open no more than the person may do, those of agents work on. For whoever takes a role
 -- away; until the end of the transaction the person gives out no more. holder: the name of the
--- script or agent.
+-- script, agent or application. An application's gateway key keeps working, so it has is_agents.
 create or replace function devart_private.keys_given_out_by(email text)
 returns table (is_agents boolean, holder text, key_id text)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_person uuid := devart_private.user_of(keys_given_out_by.email);
+    v_actors text[];
 begin
     perform devart_private.lock_user(v_person);
+    v_actors := array(
+        select 'user:' || v_person
+        union all
+        select 'service:' || b.account_id
+        from devart_private.people_behind_scripts b where b.user_id = v_person);
     return query
     select false, a.name, k.key_id
     from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
@@ -208,11 +214,15 @@ begin
     join devart.audit_log l
         on l.table_name = 'agent_api_keys' and l.row_id = k.key_id and l.action = 'insert'
     where k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor in (
-          select 'user:' || v_person
-          union all
-          select 'service:' || b.account_id
-          from devart_private.people_behind_scripts b where b.user_id = v_person)
+      and l.actor = any (v_actors)
+    union all
+    select true, concat(k.name, ' in ' || nullif(p.name, 'default')), k.prefix
+    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+    -- The creation or rotation that showed the current secret.
+    join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
+        and l.after ->> 'prefix' = k.prefix and (l.before ->> 'prefix') is distinct from k.prefix
+    where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+      and l.actor = any (v_actors)
     order by 1, 2, 3;
 end
 $$;

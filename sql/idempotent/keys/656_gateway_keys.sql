@@ -193,17 +193,24 @@ begin
 end
 $$;
 
--- The key's row stays, for cost reports. Errors: P0002, 42501.
+-- The key's row stays, for cost reports.
+create or replace function devart_private.end_gateway_key(p_key devart.gateway_keys)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.gateway_keys k set revoked_at = now()
+    where k.id = p_key.id and k.revoked_at is null;
+    delete from devart_private.gateway_key_secrets s where s.key_id = p_key.id;
+    perform devart_private.set_key_budget(p_key, null, null);
+end
+$$;
+
+-- Errors: P0002, 42501.
 create or replace function devart.revoke_gateway_key(key_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_key devart.gateway_keys := devart_private.key_to_revoke(key_id);
 begin
-    update devart.gateway_keys k set revoked_at = now()
-    where k.id = v_key.id and k.revoked_at is null;
-    delete from devart_private.gateway_key_secrets s where s.key_id = v_key.id;
-    perform devart_private.set_key_budget(v_key, null, null);
+    perform devart_private.end_gateway_key(devart_private.key_to_revoke(key_id));
 end
 $$;
 

@@ -91,6 +91,7 @@ export const texts = {
   holder: "Belongs to",
   kind: "Type",
   agent: "Agent",
+  application: "Application",
   account: "Service account",
   keysDone: "I will rotate them",
 };

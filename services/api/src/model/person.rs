@@ -81,10 +81,10 @@ pub struct PersonRole {
 /// A key that a user issued and may still know.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct GivenKey {
-    /// True for an agent's key, which keeps working. A service account's key is limited to the
-    /// user's current role.
+    /// True for an agent's or application's key, which keeps working. A service account's key is
+    /// limited to the user's current role.
     pub is_agents: bool,
-    /// The name of the agent or service account.
+    /// The name of the agent, application or service account.
     pub holder: String,
     pub key_id: String,
 }

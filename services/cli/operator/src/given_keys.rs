@@ -34,7 +34,8 @@ pub fn name(keys: &[GivenKey]) {
     }
     if !agents.is_empty() {
         say!(
-            "These agent keys, issued by this user, still work. Replace any that the user may know:"
+            "These keys of agents and applications, issued by this user, still work. Replace any \
+             that the user may know:"
         );
         list(&agents);
     }

@@ -40,7 +40,10 @@ const columns: Column<GivenKey>[] = [
     id: "kind",
     header: texts.kind,
     width: "",
-    cell: ({ is_agents }) => (is_agents ? texts.agent : texts.account),
+    cell: ({ is_agents, key_id }) => {
+      if (key_id.startsWith("dvk_")) return texts.application;
+      return is_agents ? texts.agent : texts.account;
+    },
   },
   {
     id: "key",

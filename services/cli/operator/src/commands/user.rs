@@ -308,6 +308,7 @@ async fn reset(connection: &mut PgConnection, email: &str, password_stdin: bool)
         .map_err(database::explain)
         .with_context(|| format!("changing the password of {email}"))?;
     say!("{email} has a new password, and every session has ended");
+    say!("Any personal gateway keys of this user are revoked.");
     if let Some(password) = made_up {
         say!("password: {password}");
     }
