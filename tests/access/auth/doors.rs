@@ -16,21 +16,25 @@ const EMAIL: &str = "ada@example.org";
 /// What refers to an account, and how much of it is left when its owner has chosen another
 /// password, and when an operator has. Of each there was something before.
 const BELONGINGS: &[(&str, i64, i64)] = &[
+    ("billing_users", 1, 1),
     ("identities", 1, 0),
     ("known_addresses", 1, 1),
     ("mailed_links", 0, 0),
+    ("password_recoveries", 1, 1),
+    ("project_members", 1, 1),
     ("saved_views", 1, 1),
     ("sessions", 1, 0),
     ("sign_in_codes", 0, 0),
     ("slack_link_codes", 0, 0),
     ("slack_links", 0, 0),
     ("snoozes", 1, 1),
+    ("suspended_users", 1, 1),
     ("telegram_link_codes", 0, 0),
     ("telegram_links", 0, 0),
     ("user_roles", 1, 1),
 ];
 
-/// For the only account.
+/// For the only account. The suspension is a second one's, since it prevents a password change.
 const OPEN_ALL_DOORS: &str = "
     insert into devart_private.identities (provider, provider_id, user_id, identity_data)
     select 'github', '1', id, '{}' from auth.users;
@@ -45,7 +49,13 @@ const OPEN_ALL_DOORS: &str = "
     insert into devart_private.saved_views (user_id, page, name, query)
     select id, 'tasks', 'mine', '' from auth.users;
     insert into devart_private.snoozes (user_id, item_id, until)
-    select id, id, now() + interval '1 day' from auth.users";
+    select id, id, now() + interval '1 day' from auth.users;
+    insert into devart_private.billing_users select id from auth.users;
+    insert into devart_private.password_recoveries select id, now() from auth.users;
+    insert into devart.project_members
+    select p.id, u.id, 'viewer' from devart.create_project('support') p, auth.users u;
+    with other as (insert into auth.users (email) values ('bob@example.org') returning id)
+    insert into devart_private.suspended_users select id from other";
 
 /// What lets somebody in again who has a session now.
 const FURTHER_DOORS: &[&str] = &[
