@@ -216,6 +216,11 @@ async fn only_its_owner_changes_a_personal_key_and_an_admin_can_revoke_it() -> R
             .await?
             .expect(status);
     }
+    refused(
+        team.admin.put(&path, json!({})).await?,
+        403,
+        "Only its owner",
+    );
     other.delete(&path).await?.expect(404);
     team.admin.delete(&path).await?.expect(204);
     chat(&key, "Hi").await?.expect(401);

@@ -109,7 +109,8 @@ begin
     perform devart_private.require_active_project(v_project_id);
     v_refusal := devart_private.personal_key_refusal(v_project_id, v_user_id, devart.get_my_role());
     if v_refusal is not null then
-        raise exception 'The key was not created: %.', v_refusal using errcode = '55000';
+        perform devart_private.refuse_argument(
+            'project', format('The key was not created: %s.', v_refusal), '55000');
     end if;
     name := btrim(name);
     perform devart_private.check_length('name', coalesce(name, ''), 100);

@@ -59,7 +59,12 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
         "42501" if subject.argument.as_deref() == Some("project") => {
             ApiError::forbidden(message).with_field("project")
         }
-        "42501" if matches!(subject.argument.as_deref(), Some("scope" | "all_projects")) => {
+        "42501"
+            if matches!(
+                subject.argument.as_deref(),
+                Some("scope" | "all_projects" | "key_id" | "application")
+            ) =>
+        {
             ApiError::forbidden(message)
         }
         "42501" => ApiError::forbidden("you do not have permission to do this"),
