@@ -433,7 +433,7 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart_private.gateway_key_secrets s"),
     ("authenticated", "select devart.revoke_gateway_key(k.id) from devart.gateway_keys k"),
     ("authenticated", "select devart.set_member_budget(1000), devart.store_personal_prompts(true)"),
-    ("authenticated", "select devart.request_allowance(1, 'why'), devart.my_allowance()"),
+    ("authenticated", "select devart.request_allowance(1, 'why'); select devart.my_allowance()"),
     ("second", "select devart.decide_approval(a.id, 'approve') from devart.approvals a where a.subject = 'allowance'"),
     // models
     ("authenticated", "select devart.add_model('gpt-4o'), devart.model_call_bodies('{agent}')"),
