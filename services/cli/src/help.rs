@@ -68,6 +68,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "user invite ada@example.org --role supervisor",
             "project add support --budget 500/month",
             "group add support-team support --role viewer",
+            "key create laptop",
             "service-account add ci --role supervisor --scope tasks",
             "token --role viewer --hours 1",
         ],

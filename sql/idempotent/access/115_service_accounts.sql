@@ -95,11 +95,11 @@ create or replace function devart.service_account_keys(account_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.sees_project(devart.current_project()) and exists (
-        select from devart.service_accounts a
-        where a.id = service_account_keys.account_id and devart_private.in_project(a.project_id)
-    ) then
-        return devart_private.live_keys_of_account(service_account_keys.account_id);
+    if devart_private.sees_project(devart.current_project()) then
+        return devart_private.live_keys_of_account((
+            select a.id from devart.service_accounts a
+            where a.id = service_account_keys.account_id
+              and devart_private.in_project(a.project_id)));
     end if;
     return null;
 end

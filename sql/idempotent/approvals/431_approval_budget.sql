@@ -62,7 +62,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_raise record;
-    v_is_one_of_several constant boolean := devart_private.has_several_projects();
+    v_is_one_of_several constant boolean := not devart_private.has_one_project();
 begin
     for v_raise in
         select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd,

@@ -1,20 +1,12 @@
 -- Which projects can use a service, and who manages it. A service belongs to one project. A shared
 -- one belongs to the installation, and its row is in the project "default".
 
-create or replace function devart_private.has_several_projects()
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return exists (select from devart.projects p where p.id <> devart.default_project());
-end
-$$;
-
 -- Whether the caller may read what all projects together have spent.
 create or replace function devart.reads_shared_costs()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return not devart_private.has_several_projects() or devart.reads_all_costs();
+    return devart.reads_all_costs() or devart_private.has_one_project();
 end
 $$;
 
@@ -64,7 +56,7 @@ begin
     if not found then
         perform devart_private.refuse_argument(
             'service_id', format('No service has the id %s.', p_service_id), 'P0002');
-    elsif v_shared and devart_private.has_several_projects() and devart_private.is_api_caller()
+    elsif v_shared and not devart_private.has_one_project() and devart_private.is_api_caller()
           and devart.installation_role() is distinct from 'admin' then
         perform devart_private.refuse_installation_limit('change a shared service');
     end if;

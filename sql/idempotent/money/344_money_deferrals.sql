@@ -260,7 +260,7 @@ begin
     perform devart_private.check_moment('until', defer_service.until);
     v_service := devart_private.service_to_defer(defer_service.service_id, v_manages);
     -- One project's agent does not hold up the others.
-    if not v_manages and v_service.shared and devart_private.has_several_projects() then
+    if not v_manages and v_service.shared and not devart_private.has_one_project() then
         return devart_private.as_seen_by_project(v_service);
     end if;
     v_until := least(defer_service.until, clock_timestamp() + v_longest);

@@ -338,7 +338,7 @@ create policy system_settings_read on devart.system_settings for select to authe
 create policy user_roles_read on devart.user_roles for select to authenticated
     using (user_id = (select devart.my_user_id()) or (select devart.installation_role()) = 'admin');
 create policy projects_read on devart.projects for select to authenticated, devart_agent
-    using (id in (select p.id from devart.my_projects() p));
+    using (id in (select (s.p).id from (select devart.my_projects() as p) s));
 create policy audit_log_read on devart.audit_log for select to authenticated
     using ((select devart.get_my_role()) = 'admin');
 

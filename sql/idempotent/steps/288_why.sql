@@ -400,13 +400,14 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- For lists: whom or what a task waits for that is AWAITING_APPROVAL or WAITING, in a word: people,
--- money, event, time or children. Null for who may not see the task.
+-- money, event, time or children. Null for an agent that may not see the task.
 create or replace function devart.waits_for(task_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.may_see_task(waits_for.task_id) then
-        return null;
+        -- A task that the same statement created is not visible yet, and can only await approval.
+        return case when devart_private.sees_project(devart.current_project()) then 'people' end;
     elsif exists (
         select from devart_private.budget_waits w where w.task_id = waits_for.task_id
     ) then

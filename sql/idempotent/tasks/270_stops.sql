@@ -295,7 +295,8 @@ begin
         return true;
     elsif exists (select from devart.stops s where s.scope = 'all' and s.project_id is null) then
         raise exception 'All projects are stopped. An admin of the installation can resume them '
-            'from the project "default".' using errcode = '42501';
+            'from the project "default".'
+            using errcode = '42501', detail = '{"field": "all_projects"}';
     end if;
     -- An admin in "default", which one of its supervisors may have stopped.
     return devart_private.end_stop('all', devart.current_project());
