@@ -21,11 +21,12 @@ const UNGUARDED: &str = "
     order by 1";
 
 /// Of which no caller gives any element.
-const MADE_BY_DEVART: [&str; 7] = [
+const MADE_BY_DEVART: [&str; 8] = [
     "charges.budget_window_ids",
     "holds.budget_ids",
     "holds.budget_window_ids",
     "model_catalog.tier_prices",
+    "service_registry.shared_with",
     "task_templates.reads",
     "task_templates.successors",
     "workflow_runs.pauses",

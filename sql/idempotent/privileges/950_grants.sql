@@ -392,6 +392,8 @@ grant execute on function devart.cost_report, devart.set_member_budget, devart.s
 
 -- Gateway keys
 grant select on devart.gateway_keys to authenticated;
+-- Lists of calls look up the key's name. No policy shows an agent any row.
+grant select (id, name) on devart.gateway_keys to devart_agent;
 grant execute on function
     devart.create_gateway_key, devart.update_gateway_key, devart.rotate_gateway_key,
     devart.revoke_gateway_key, devart.list_gateway_keys, devart.my_allowance,
