@@ -13,7 +13,9 @@ with moved as (
     returning t.project_id, r.user_id, r.role
 )
 insert into devart.project_members (project_id, user_id, role) table moved;
-select devart_private.enable_topic('github.redelivery');
+
+-- Topics belong to the installation. The first webhook of any project enables its topic.
+select devart_private.enable_topic(t) from unnest('{github.redelivery,notify.webhook}'::text[]) t;
 
 create schema sweep;
 create table sweep.own (agent_id uuid, id uuid, lease_token uuid);
