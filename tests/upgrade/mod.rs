@@ -319,7 +319,15 @@ async fn install(session: &mut PgConnection, version: &str) -> Result<()> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("upgrade/{version}.sql.gz"));
     let unpacked = Command::new("gzip").arg("-dc").arg(&file).output()?;
     ensure!(unpacked.status.success(), "unpacking {}", file.display());
-    let script = String::from_utf8(unpacked.stdout)?;
+    // The rows were dumped on PostgreSQL 15. From 17 on, a partition inherits the identity column.
+    let mut script = String::new();
+    for line in String::from_utf8(unpacked.stdout)?.split_inclusive('\n') {
+        if line.starts_with("INSERT INTO devart_private.task_events_") {
+            script += &line.replacen(" VALUES", " OVERRIDING SYSTEM VALUE VALUES", 1);
+        } else {
+            script += line;
+        }
+    }
     sqlx::raw_sql(AssertSqlSafe(script))
         .execute(session)
         .await?;
