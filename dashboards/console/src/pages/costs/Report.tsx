@@ -1,6 +1,6 @@
 import { Download } from "lucide-react";
 import { useState } from "react";
-import { api, type Schemas, useCan, useMe } from "@/api";
+import { api, type Schemas, useCan, useMe, writeJson } from "@/api";
 import type { Period } from "@/lib/periods";
 import { useList } from "@/live";
 import { texts } from "@/texts/costs";
@@ -80,7 +80,7 @@ export function Report({ period }: { period: Period }) {
             caption={texts.report}
             columns={[...shown.map((it) => nameColumn(it, it === group)), ...figures]}
             rows={report.rows}
-            rowKey={(row) => JSON.stringify([row.project, row.user_id, row.key_id, row.model, row.month, row.tag])}
+            rowKey={(row) => writeJson([row.project, row.user_id, row.key_id, row.model, row.month, row.tag])}
           />
         )}
         {report.hasMore && (

@@ -66,12 +66,12 @@ const columns: Column<Key>[] = [
       </>
     ),
   },
-  { id: "used", header: texts.lastUsed, width: "auto", cell: ({ last_used_at }) => timeOrNever(last_used_at) },
-  { id: "expires", header: texts.expires, width: "auto", cell: ({ expires_at }) => timeOrNever(expires_at) },
+  { id: "used", header: texts.lastUsed, width: "auto", cell: ({ last_used_at }) => timeOrNever(last_used_at ?? null) },
+  { id: "expires", header: texts.expires, width: "auto", cell: ({ expires_at }) => timeOrNever(expires_at ?? null) },
 ];
 
 function Actions({ row, onEdit, onIssued }: Handlers & { row: Key }) {
-  const { id, name, models, is_own, user_id } = row;
+  const { id, name, models = null, is_own, user_id } = row;
   const can = useCan();
   const confirm = useConfirm();
   const rotation = useAction<void, Schemas["IssuedGatewayKey"]>({

@@ -101,7 +101,7 @@ function Member({ name, member }: { name: string; member: Schemas["ProjectMember
           onChange={setRole.start}
         />
       </div>
-      <IconButton size="sm" icon={Trash2} label={texts.remove(email)} disabled={isMe} onClick={() => void ask()} />
+      {!isMe && <IconButton size="sm" icon={Trash2} label={texts.remove(email)} onClick={() => void ask()} />}
     </div>
   );
 }

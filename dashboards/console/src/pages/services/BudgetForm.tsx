@@ -159,7 +159,7 @@ async function find(scope: Exclude<Scope, "total" | "project">, words: string): 
     case "key": {
       const { items } = await api.get("/api/keys", { query: { limit: 200 } });
       return items
-        .filter(({ name, revoked_at }) => !revoked_at && has(name))
+        .filter(({ name, status }) => status !== "revoked" && has(name))
         .map(({ id, name, prefix }) => ({ value: id, label: `${name} (${prefix})` }));
     }
     case "task":
