@@ -5946,6 +5946,869 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0620_tools.sql', '000c5af99df8cf2764f12938700437e696f00fff8e42c4444316430b44b973ab');
 commit;
 
+-- ---- sql/incremental/0660_projects.sql ----
+
+begin;
+-- Projects and their members. Existing rows belong to the project "default".
+
+set local role devart_owner;
+
+create table devart.projects (
+    id uuid primary key default devart.uuid_v7(),
+    name text not null constraint projects_name_key unique
+        constraint projects_name_check check (name ~ '^[a-z][a-z0-9_-]{0,39}$'),
+    prompt_role devart.app_role not null default 'viewer',
+    created_at timestamptz not null default now(),
+    archived_at timestamptz
+);
+comment on table devart.projects is 'A team''s space in the installation.';
+comment on column devart.projects.prompt_role is
+    'The lowest role that may read prompts and tool results.';
+
+insert into devart.projects (id, name) values ('00000000-0000-0000-0000-000000000001', 'default');
+
+create table devart.project_members (
+    project_id uuid not null constraint project_members_project_id_fkey references devart.projects
+        constraint project_members_project_id_check
+            check (project_id <> '00000000-0000-0000-0000-000000000001'),
+    user_id uuid not null constraint project_members_user_id_fkey
+        references auth.users (id) on delete cascade,
+    role devart.app_role not null,
+    from_group boolean not null default false,
+    created_at timestamptz not null default now(),
+    primary key (project_id, user_id)
+);
+create index project_members_user on devart.project_members (user_id);
+comment on table devart.project_members is
+    'The role of a user in a project. Roles in the project "default" are in user_roles.';
+comment on column devart.project_members.from_group is
+    'Whether a group of the identity provider granted the role, and can take it away.';
+
+alter table devart.user_roles add column from_group boolean not null default false;
+
+-- Memberships that begin when an account with the address is confirmed.
+create table devart_private.pending_members (
+    project_id uuid not null constraint pending_members_project_id_fkey references devart.projects,
+    email text not null,
+    role devart.app_role not null,
+    added_by uuid,
+    primary key (project_id, email)
+);
+
+create table devart_private.billing_users (
+    user_id uuid primary key constraint billing_users_user_id_fkey
+        references auth.users (id) on delete cascade
+);
+
+create table devart_private.suspended_users (
+    user_id uuid primary key constraint suspended_users_user_id_fkey
+        references auth.users (id) on delete cascade,
+    suspended_at timestamptz not null default now()
+);
+
+-- A constant default rewrites no table. Projects are never deleted, so there is no foreign key,
+-- which would make every insert lock the project's row.
+do $$
+declare
+    v_table text;
+begin
+    foreach v_table in array array[
+        'tasks', 'agents', 'events', 'approvals', 'approval_delegations', 'approval_grants',
+        'workflows', 'workflow_runs', 'schedules', 'knowledge_base', 'agent_sandboxes',
+        'github_rules', 'holds', 'charges', 'model_calls', 'tool_calls', 'tool_rules', 'alerts',
+        'service_accounts', 'audit_log']
+    loop
+        execute format(
+            'alter table devart.%I add column project_id uuid not null
+                default ''00000000-0000-0000-0000-000000000001''',
+            v_table);
+    end loop;
+end
+$$;
+
+alter table devart.service_accounts drop constraint service_accounts_name_key,
+    add constraint service_accounts_name_key unique (project_id, name);
+create index audit_log_project_idx on devart.audit_log (project_id, id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0660_projects.sql', '98a1307bee2da294d216f56ddc37aac6b025165fa4b580eb13729dbe530df2f3');
+commit;
+
+-- ---- sql/incremental/0662_task_projects.sql ----
+
+begin;
+-- Projects in the indexes of tasks, and in their history and waits.
+
+set local role devart_owner;
+
+-- Replaced rather than joined by a second one, because every index costs each claim and completion.
+drop index devart.tasks_list_idx;
+create index tasks_list_idx on devart.tasks (status, project_id, priority, trust, uuid_send(id))
+    where status <> 'IN_PROGRESS';
+
+-- The previous create_task needs the previous index. 230_task_functions.sql drops it.
+alter index devart.tasks_idempotency_key_key rename to tasks_previous_key_idx;
+create unique index tasks_idempotency_key_key
+    on devart.tasks (
+        idempotency_key, coalesce(created_by, '00000000-0000-0000-0000-000000000000'), project_id)
+    where idempotency_key is not null;
+
+-- The history outlives its task. task_events_kept exists while a month is being thinned.
+alter table devart.task_events
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+alter table if exists devart_private.task_events_kept
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+
+alter table devart.task_waits
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+drop index devart.task_waits_event_idx;
+create index task_waits_event_idx on devart.task_waits (event_name, event_key, project_id)
+    where kind = 'event';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0662_task_projects.sql', '2ba9bb516617f3b9e46b226cca42ee6965503eac0566c00d1cdeada4a5089aa5');
+commit;
+
+-- ---- sql/incremental/0663_names_per_project.sql ----
+
+begin;
+-- Agent names, event names, lanes and hourly counts are per project.
+
+set local role devart_owner;
+
+alter table devart.agents drop constraint agents_name_key,
+    add constraint agents_name_key unique (name, project_id);
+
+alter table devart.events drop constraint events_pkey,
+    add constraint events_pkey primary key (name, key, project_id);
+
+alter table devart_private.lanes
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint lanes_required_capabilities_key,
+    add constraint lanes_required_capabilities_key unique (required_capabilities, project_id);
+
+alter table devart_private.task_hours
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint task_hours_pkey,
+    add constraint task_hours_pkey primary key (project_id, hour);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0663_names_per_project.sql', '0fef0fd7546bef06fa5cafec7f617e2a1b442defc2a7254fd1bedd4fae14e989');
+commit;
+
+-- ---- sql/incremental/0664_project_stops.sql ----
+
+begin;
+-- A stop belongs to a project, or to the installation.
+
+set local role devart_owner;
+
+alter table devart.stops add column project_id uuid default '00000000-0000-0000-0000-000000000001';
+comment on column devart.stops.project_id is
+    'The project that the stop applies to, or null if it applies to all projects.';
+alter table devart.stops alter project_id drop default;
+
+-- The previous put_stop needs stops_scope_idx. 270_stops.sql drops it.
+create unique index stops_target_idx on devart.stops (
+    scope, coalesce(scope_id, project_id, '00000000-0000-0000-0000-000000000000'));
+
+update devart.stops set project_id = null where scope in ('all', 'service');
+
+alter table devart_private.past_stops add column project_id uuid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0664_project_stops.sql', 'e0f2ae68df170b6a6c782ea81bf26dcbba8a7d7e67cd894295d9a74cdea7c050');
+commit;
+
+-- ---- sql/incremental/0665_project_money.sql ----
+
+begin;
+-- Services, budgets and the ledger in projects. Budgets of projects and of gateway keys.
+
+set local role devart_owner;
+
+alter type devart.budget_scope add value 'project';
+alter type devart.budget_scope add value 'key';
+
+alter table devart.service_registry
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    add column shared boolean not null default false,
+    add column shared_with uuid[];
+
+alter table devart.budgets
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    add column user_id uuid,
+    add column from_default boolean not null default false;
+drop index devart.budgets_list_idx;
+create index budgets_list_idx on devart.budgets (project_id, scope, uuid_send(id));
+
+alter table devart.budget_windows
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+
+alter table devart.projects
+    add column member_budget_usd devart.budget_usd,
+    add column member_budget_period devart.budget_period not null default 'month';
+
+alter table devart.holds add column key_id uuid, add column user_id uuid, add column tags jsonb;
+alter table devart.charges add column key_id uuid, add column user_id uuid, add column tags jsonb;
+-- Exists while a month of the ledger is being thinned, and then takes its place.
+alter table if exists devart_private.charges_kept
+    add column if not exists project_id uuid not null
+        default '00000000-0000-0000-0000-000000000001',
+    add column key_id uuid, add column user_id uuid, add column tags jsonb;
+-- Partial, so that an installation with one project does not maintain it.
+create index charges_project_idx on devart.charges (project_id, service_id, created_at, id)
+    where project_id <> '00000000-0000-0000-0000-000000000001';
+
+update devart.budgets set user_id = scope_id where scope = 'user';
+update devart.service_registry s set shared = true
+where s.id in (select id from devart.models union all select id from devart.tool_servers)
+   or s.id in (select service_id from devart_private.embedder)
+   or s.name in (select value #>> '{}' from devart.system_settings where key = 'sandbox_service');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0665_project_money.sql', 'a57157993f38fb197ac89434329d1e990eff6d66b19844ee8bdc1b78a2f1acc4');
+commit;
+
+-- ---- sql/incremental/0666_project_costs.sql ----
+
+begin;
+-- Sums of the ledger by project, and the sums that cost reports read.
+
+set local role devart_owner;
+
+alter table devart.usage_days
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint usage_days_pkey,
+    add primary key (project_id, day, service_id, agent_id, workflow_id, kind);
+create index usage_days_day_idx on devart.usage_days (day);
+
+alter table devart_private.unit_days
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint unit_days_pkey,
+    add primary key (project_id, day, service_id, agent_id, workflow_id, kind, unit);
+
+alter table devart.usage_hours
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint usage_hours_pkey,
+    add primary key (service_id, hour, project_id);
+
+alter table devart_private.task_cost_days
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001',
+    drop constraint task_cost_days_pkey,
+    add primary key (project_id, day, kind, bucket);
+
+-- The default of its last argument has the table's row type. 650_outliers.sql creates it again.
+drop function if exists devart_private.judge_costs;
+alter table devart_private.task_totals
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+drop index devart_private.task_totals_live_idx, devart_private.task_totals_kind_idx;
+create index task_totals_live_idx on devart_private.task_totals (project_id, day)
+    where not is_folded;
+create index task_totals_kind_idx on devart_private.task_totals (project_id, kind, ended_at)
+    where status is not null;
+
+alter table devart.task_flags
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+
+-- The nil UUID stands for no user and no key. Tags can be too long for an index.
+create table devart_private.report_days (
+    project_id uuid not null,
+    day date not null,
+    service_id uuid not null,
+    user_id uuid not null,
+    key_id uuid not null,
+    tags_sha256 bytea not null,
+    tags jsonb,
+    spent_usd numeric(28, 6) not null
+        constraint report_days_spent_usd_check check (spent_usd < 'Infinity'),
+    calls bigint not null,
+    primary key (project_id, day, service_id, user_id, key_id, tags_sha256)
+) with (fillfactor = 80);
+
+insert into devart_private.report_days
+select d.project_id, d.day, d.service_id, '00000000-0000-0000-0000-000000000000',
+       '00000000-0000-0000-0000-000000000000', '', null, sum(d.spent_usd), sum(d.calls)
+from devart.usage_days d group by d.project_id, d.day, d.service_id;
+
+-- What each project has spent in a window of a service.
+create table devart_private.project_windows (
+    window_id uuid not null,
+    project_id uuid not null,
+    spent_usd numeric(28, 6) not null
+        constraint project_windows_spent_usd_check check (spent_usd < 'Infinity'),
+    primary key (window_id, project_id)
+) with (fillfactor = 80);
+
+insert into devart_private.project_windows
+select s.window_id, s.project_id, s.spent_usd - coalesce(n.usd, 0)
+from devart.service_registry s
+left join (
+    select c.window_id, sum(c.amount_usd) as usd from devart.charges c
+    where c.id > (select p.indexed_to from devart_private.ledger_progress p)
+      and c.kind in ('settle', 'overage', 'adjustment')
+    group by c.window_id
+) n on n.window_id = s.window_id
+where s.spent_usd - coalesce(n.usd, 0) < 'Infinity';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0666_project_costs.sql', 'd606ed43bd587c4574c7eb025b8529e13e4e175922f1e0052ad2db1030f53e3b');
+commit;
+
+-- ---- sql/incremental/0670_names_per_project.sql ----
+
+begin;
+-- Names and lists of approvals, workflows, runs, schedules, documents and sandboxes, per project.
+
+set local role devart_owner;
+
+create index approvals_project_idx on devart.approvals (project_id, status, uuid_send(id));
+
+alter table devart.workflows drop constraint workflows_name_version_key,
+    add constraint workflows_name_version_key unique (project_id, name, version);
+alter table devart.schedules drop constraint schedules_name_key,
+    add constraint schedules_name_key unique (project_id, name);
+
+drop index devart.workflow_runs_idempotency_key_key, devart.workflow_runs_list_idx;
+create unique index workflow_runs_idempotency_key_key on devart.workflow_runs (
+    coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
+) where idempotency_key is not null;
+create index workflow_runs_list_idx on devart.workflow_runs (status, project_id, uuid_send(id));
+create index workflow_runs_project_idx on devart.workflow_runs (project_id, id);
+
+drop index devart.knowledge_base_source_key, devart.knowledge_base_documents_idx;
+create unique index knowledge_base_source_key on devart.knowledge_base (source, project_id)
+    where chunk_of is null and source is not null;
+create index knowledge_base_documents_idx on devart.knowledge_base (project_id, id)
+    where chunk_of is null;
+create index knowledge_base_project_idx on devart.knowledge_base (project_id, embedding_model);
+
+drop index devart.agent_sandboxes_status_idx;
+create index agent_sandboxes_status_idx on devart.agent_sandboxes (project_id, status, id);
+create index agent_sandboxes_project_idx on devart.agent_sandboxes (project_id, id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0670_names_per_project.sql', 'c7e1bbb7fd6c95fa0967fd231e3dc3fb97aae9edea92a43081b460a73cf8d0e5');
+commit;
+
+-- ---- sql/incremental/0671_project_embeddings.sql ----
+
+begin;
+-- Each project pays for the embeddings of its own texts.
+
+set local role devart_owner;
+
+alter table devart_private.embeddings
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+
+-- Projects that could not pay for a batch. Their texts are skipped until this time.
+create table devart_private.embedding_pauses (
+    project_id uuid primary key,
+    until timestamptz not null
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0671_project_embeddings.sql', '7160bdfeddf82323d6f023b8a69829940124788158fab3805a565faccff85907');
+commit;
+
+-- ---- sql/incremental/0672_projects_of_shared_rows.sql ----
+
+begin;
+-- Marketplace items and GitHub deliveries belong to the installation, but concern one project.
+
+set local role devart_owner;
+
+alter table devart.marketplace_items
+    add column publisher_project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+comment on column devart.marketplace_items.publisher_project_id is
+    'The project that first published this name. Every project can install the item.';
+
+alter table devart_private.webhook_deliveries
+    add column project_id uuid not null default '00000000-0000-0000-0000-000000000001';
+create index webhook_deliveries_project_idx on devart_private.webhook_deliveries (project_id, id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0672_projects_of_shared_rows.sql', 'e933221c629f928640faf57acf499fb903110a8eb5931044d756e1c2be2ae09b');
+commit;
+
+-- ---- sql/incremental/0675_gateway_keys.sql ----
+
+begin;
+-- Gateway keys of users and applications.
+
+set local role devart_owner;
+
+create table devart.gateway_keys (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    name text not null
+        constraint gateway_keys_name_check check (char_length(name) between 1 and 100),
+    -- Not foreign keys: cost reports name the keys of deleted users too.
+    user_id uuid,
+    created_by uuid,
+    prefix text not null,
+    models text[] constraint gateway_keys_models_shape_check
+        check (array_ndims(models) = 1 and array_lower(models, 1) = 1),
+    tools text[] constraint gateway_keys_tools_shape_check
+        check (array_ndims(tools) = 1 and array_lower(tools, 1) = 1),
+    store_prompts boolean not null,
+    created_at timestamptz not null default now(),
+    expires_at timestamptz,
+    revoked_at timestamptz,
+    last_used_at timestamptz
+) with (fillfactor = 85);
+create unique index gateway_keys_name_key on devart.gateway_keys (project_id, user_id, name)
+    nulls not distinct where revoked_at is null;
+create index gateway_keys_list_idx on devart.gateway_keys (project_id, id);
+create index gateway_keys_user_idx on devart.gateway_keys (user_id);
+
+-- A key has one secret, and during the grace period of a rotation the previous one too.
+create table devart_private.gateway_key_secrets (
+    prefix text primary key,
+    key_id uuid not null constraint gateway_key_secrets_key_id_fkey
+        references devart.gateway_keys (id) on delete cascade,
+    key_sha256 bytea not null,
+    expires_at timestamptz
+);
+create index gateway_key_secrets_key_idx on devart_private.gateway_key_secrets (key_id);
+
+alter table devart.projects add column stores_personal_prompts boolean not null default false;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0675_gateway_keys.sql', '75bee5c0018b1f505a94bfd2686dbbac319b9f87c28da122ed17cd09d89b7070');
+commit;
+
+-- ---- sql/incremental/0676_allowance_approvals.sql ----
+
+begin;
+-- A member can ask for more money. In its own file, since a label is usable only after its
+-- transaction.
+
+set local role devart_owner;
+
+alter type devart.approval_subject add value 'allowance';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0676_allowance_approvals.sql', '8b83c62516f7e7656ed3bafffb66b7a4edf0440787e367f5be938e04bdd0e41d');
+commit;
+
+-- ---- sql/incremental/0677_calls_of_keys.sql ----
+
+begin;
+-- The key, user and tags of a call. Calls and tool rules by project.
+
+set local role devart_owner;
+
+alter table devart.model_calls
+    add column key_id uuid, add column user_id uuid, add column tags jsonb;
+alter table devart.tool_calls
+    add column key_id uuid, add column user_id uuid, add column tags jsonb;
+
+create index model_calls_key_idx on devart.model_calls (key_id, id) where key_id is not null;
+create index model_calls_project_idx on devart.model_calls (project_id, id);
+create index tool_calls_project_idx on devart.tool_calls (project_id, id);
+
+-- An agent or a gateway key.
+alter table devart_private.refused_calls rename column agent_id to caller_id;
+
+alter table devart.tool_rules
+    drop constraint tool_rules_pattern_key,
+    add constraint tool_rules_pattern_key unique (project_id, pattern);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0677_calls_of_keys.sql', 'f586f52d602b6b08232539921611a418e9fcc383a57370ea434e7ff3ed28e431');
+commit;
+
+-- ---- sql/incremental/0685_single_sign_on.sql ----
+
+begin;
+-- Sign-in with OpenID Connect, group mappings, admin recovery and logins from a terminal.
+
+set local role devart_owner;
+
+-- For OpenID Connect, provider_id is the issuer, a space, and the subject.
+alter table devart_private.identities
+    drop constraint identities_provider_check,
+    add constraint identities_provider_check check (provider in ('github', 'oidc'));
+
+-- Null: no role in the project "default".
+alter table devart_private.invitations alter column role drop not null;
+
+create index sessions_open_idx on devart_private.sessions (created_at) where ended_at is null;
+
+create table devart_private.group_roles (
+    id uuid primary key default gen_random_uuid(),
+    project_id uuid not null constraint group_roles_project_id_fkey references devart.projects,
+    group_name text not null,
+    role devart.app_role not null,
+    constraint group_roles_group_key unique (project_id, group_name)
+);
+
+-- Accounts whose password an operator set while passwords were turned off.
+create table devart_private.password_recoveries (
+    user_id uuid primary key constraint password_recoveries_user_id_fkey
+        references auth.users (id) on delete cascade,
+    expires_at timestamptz not null
+);
+
+create table devart_private.device_logins (
+    device_sha256 bytea primary key,
+    user_code text not null constraint device_logins_user_code_key unique,
+    -- The terminal's IP address.
+    address text not null,
+    -- The session that confirmed the code.
+    session_id uuid constraint device_logins_session_id_fkey
+        references devart_private.sessions (id) on delete cascade,
+    expires_at timestamptz not null
+);
+create index device_logins_session_idx on devart_private.device_logins (session_id);
+create index device_logins_expires_idx on devart_private.device_logins (expires_at);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0685_single_sign_on.sql', 'cb77dc01180cac0a2872b5f9a5e2c821c6faee3f8cacebe62ba3ed1c8510158f');
+commit;
+
+-- ---- sql/incremental/0690_notify.sql ----
+
+begin;
+-- The login of devart-notify, which sends webhooks, Slack messages and traces.
+
+select devart_private.create_bridge('notify');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0690_notify.sql', 'ad096678b00cf45ac85899f66c851851ecfb2e6438f5895efd17cd23d63c8b7a');
+commit;
+
+-- ---- sql/incremental/0691_webhooks.sql ----
+
+begin;
+-- Outgoing webhooks. The tables are private because they hold signing secrets.
+
+set local role devart_owner;
+
+create table devart_private.webhook_endpoints (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null constraint webhook_endpoints_project_id_fkey
+        references devart.projects,
+    url text not null,
+    events text[] not null,
+    format text not null,
+    secret bytea not null,
+    previous_secret bytea,
+    rotated_at timestamptz,
+    created_at timestamptz not null default now(),
+    failing_since timestamptz,
+    -- Null while the endpoint is enabled.
+    disabled_reason text,
+    lease_token uuid,
+    lease_expires_at timestamptz
+);
+create index webhook_endpoints_project_idx on devart_private.webhook_endpoints (project_id);
+
+-- One event for one endpoint: its outbox while pending, and its log afterwards. There is no foreign
+-- key, which would make every finishing task lock the endpoint's row.
+create table devart_private.webhook_messages (
+    id uuid primary key default devart.uuid_v7(),
+    endpoint_id uuid not null,
+    type text not null,
+    -- The path of the console page that the event links to.
+    page text not null,
+    data jsonb not null,
+    created_at timestamptz not null default clock_timestamp(),
+    -- Null once it is delivered or has failed permanently.
+    next_attempt_at timestamptz default now(),
+    -- Consecutive failed deliveries.
+    failures int not null default 0
+        constraint webhook_messages_failures_check check (failures between 0 and 100),
+    -- The latest 20, newest first.
+    deliveries jsonb not null default '[]'
+);
+create index webhook_messages_log_idx on devart_private.webhook_messages (endpoint_id, id);
+create index webhook_messages_due_idx
+    on devart_private.webhook_messages (endpoint_id, next_attempt_at)
+    where next_attempt_at is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0691_webhooks.sql', '14799f44147d8105af103c595d2e9da052aac42be7151df0f2f6e19ca5ffdb73');
+commit;
+
+-- ---- sql/incremental/0694_slack.sql ----
+
+begin;
+-- Slack: linked users, each project's channel, and the messages of open approval requests.
+
+set local role devart_owner;
+
+create table devart_private.slack_links (
+    -- TEAM_ID/USER_ID.
+    slack_user text primary key,
+    user_id uuid not null constraint slack_links_user_id_key unique
+        constraint slack_links_user_id_fkey references auth.users (id) on delete cascade,
+    linked_at timestamptz not null default now()
+);
+comment on table devart_private.slack_links is 'The account that each Slack user acts for.';
+
+create table devart_private.slack_link_codes (
+    user_id uuid primary key
+        constraint slack_link_codes_user_id_fkey references auth.users (id) on delete cascade,
+    code_hash bytea not null constraint slack_link_codes_code_hash_key unique,
+    expires_at timestamptz not null
+);
+comment on table devart_private.slack_link_codes is 'Single-use codes that link a Slack user.';
+
+create table devart_private.slack_channels (
+    -- For the audit log.
+    id uuid not null default gen_random_uuid(),
+    project_id uuid primary key constraint slack_channels_project_id_fkey
+        references devart.projects (id) on delete cascade,
+    channel text not null
+);
+comment on table devart_private.slack_channels is
+    'The channel that gets the alerts and approval requests of a project.';
+
+create table devart_private.slack_messages (
+    approval_id uuid constraint slack_messages_approval_id_fkey
+        references devart.approvals (id) on delete cascade,
+    channel text,
+    -- Slack's id of the message.
+    ts text not null,
+    -- The state of the request that it shows.
+    shown text not null,
+    primary key (approval_id, channel)
+);
+comment on table devart_private.slack_messages is
+    'The message about an approval request, until it shows the decision.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0694_slack.sql', 'fc955d19de8deda65b7f007335d6e4b634f25d462637270925519a8b864f412c');
+commit;
+
+-- ---- sql/incremental/0695_telegram_projects.sql ----
+
+begin;
+-- The project that a user has chosen for their Telegram commands. Null is their home project.
+
+set local role devart_owner;
+
+alter table devart_private.telegram_links add column chosen_project text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0695_telegram_projects.sql', '6809fdf4039ddd5c59f833fa4ff68e8a62c94533638b81b59d678083434fedfc');
+commit;
+
+-- ---- sql/incremental/0696_trace_spans.sql ----
+
+begin;
+-- A span of a trace, as the functions in sql/idempotent/traces build it.
+
+set local role devart_owner;
+
+create type devart_private.span as (
+    -- Names that are unique in the trace. The ids are their hashes.
+    key text,
+    parent_key text,
+    name text,
+    started_at timestamptz,
+    ended_at timestamptz,
+    error text,
+    attributes jsonb
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0696_trace_spans.sql', '67019847e2095bb6a08f3f0228aa1c2d76fa4d5ffdcb5ac40cf030d42d63f418');
+commit;
+
+-- ---- sql/incremental/0700_single_project_names.sql ----
+
+begin;
+-- Names are unique per project. These indexes keep upserts with "on conflict (name)" working in an
+-- installation that has only one. create_project drops them.
+
+set local role devart_owner;
+
+create unique index agents_single_project_idx on devart.agents (name);
+create unique index schedules_single_project_idx on devart.schedules (name);
+create unique index workflows_single_project_idx on devart.workflows (name, version);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0700_single_project_names.sql', 'eeb71cddb73337db0dc97ffb5b516414358b60ce305ea621f3072cf39c016638');
+commit;
+
+-- ---- sql/idempotent/090_current_project.sql ----
+
+begin;
+-- The project of a request, and the roles of users in projects (docs/design/projects.md).
+
+-- Without a search_path of its own, so that Postgres replaces a call with the constant.
+create or replace function devart.default_project()
+returns uuid language sql immutable parallel safe
+return '00000000-0000-0000-0000-000000000001'::uuid;
+
+-- A user's role in a project, or null. Admins of the installation are admins of every project.
+create or replace function devart_private.role_in(p_project_id uuid, p_user_id uuid)
+returns devart.app_role language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_role devart.app_role;
+begin
+    if exists (select from devart_private.suspended_users s where s.user_id = p_user_id) then
+        return null;
+    end if;
+    select r.role into v_role from devart.user_roles r where r.user_id = p_user_id;
+    if v_role = 'admin' or p_project_id = devart.default_project() then
+        return v_role;
+    end if;
+    return (
+        select m.role from devart.project_members m
+        where m.project_id = p_project_id and m.user_id = p_user_id);
+end
+$$;
+
+-- Everyone who has a role in a project.
+create or replace function devart_private.members_of(p_project_id uuid)
+returns table (user_id uuid, role devart.app_role) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.user_id, min(a.role)
+    from (
+        select r.user_id, r.role from devart.user_roles r
+        where r.role = 'admin' or p_project_id = devart.default_project()
+        union all
+        select m.user_id, m.role from devart.project_members m where m.project_id = p_project_id
+    ) a
+    where not exists (select from devart_private.suspended_users s where s.user_id = a.user_id)
+    group by a.user_id
+$$;
+
+-- The project of a user who names none: "default" if they have a role there, else the first that
+-- they joined.
+create or replace function devart_private.home_project(p_user_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from devart.user_roles r where r.user_id = p_user_id) then
+        return devart.default_project();
+    end if;
+    return coalesce(
+        (select p.id from devart.project_members m join devart.projects p on p.id = m.project_id
+         where m.user_id = p_user_id
+         order by p.archived_at is not null, m.created_at, p.name limit 1),
+        devart.default_project());
+end
+$$;
+
+-- One error for both cases, so that it does not reveal which projects exist. Errors: 42501.
+create or replace function devart_private.refuse_project(p_name text)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    raise exception 'The project "%" does not exist, or you are not a member of it.',
+        left(p_name, 40) using errcode = '42501', detail = '{"field": "project"}';
+end
+$$;
+
+-- The API passes the project's name in the claims, PostgREST in the headers, and a SQL client in
+-- the setting devart.project. Errors: 42501.
+create or replace function devart.current_project()
+returns uuid language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller uuid := devart.my_id();
+    v_name text := coalesce(
+        case when v_caller is not null then
+            current_setting('request.jwt.claims')::jsonb ->> 'devart_project' end,
+        nullif(current_setting('devart.project', true), ''),
+        nullif(current_setting('request.headers', true), '')::json ->> 'x-devart-project');
+    v_user_id uuid;
+    v_own uuid;
+    v_named uuid;
+begin
+    if v_caller is not null then
+        v_user_id := devart.my_user_id();
+        if v_user_id is null then
+            v_own := coalesce(
+                (select a.project_id from devart.agents a where a.id = v_caller),
+                (select s.project_id from devart.service_accounts s where s.id = v_caller),
+                devart.default_project());
+        elsif v_name is null then
+            return devart_private.home_project(v_user_id);
+        end if;
+    end if;
+    if v_name is null then
+        return coalesce(v_own, devart.default_project());
+    end if;
+    select p.id into v_named from devart.projects p where p.name = v_name;
+    if v_named is null or v_named <> v_own
+       or v_user_id is not null and devart_private.role_in(v_named, v_user_id) is null then
+        perform devart_private.refuse_project(v_name);
+    end if;
+    return v_named;
+end
+$$;
+
+-- Makes a project the current one until the transaction ends, for maintenance and bridges, which
+-- act on rows of any project. Returns the previous one. It does not move an agent or a service
+-- account, nor a request whose claims name a project.
+create or replace function devart_private.enter_project(p_project_id uuid)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_previous uuid := devart.current_project();
+begin
+    if p_project_id <> v_previous then
+        perform set_config('devart.project', p.name, true)
+        from devart.projects p where p.id = p_project_id;
+    end if;
+    return v_previous;
+end
+$$;
+
+-- Whether the caller can address a row of this project by its id. Operators can address any.
+create or replace function devart_private.in_project(p_project_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller()
+        or coalesce(p_project_id = devart.current_project(), false);
+end
+$$;
+
+-- Whether the caller may read all rows of this project: an operator, or a user or service account
+-- whose current project it is. For definer functions, which bypass the policies.
+create or replace function devart_private.sees_project(p_project_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller()
+        or coalesce(p_project_id = devart.current_project(), false)
+           and devart.get_my_role() is not null;
+end
+$$;
+
+-- Refuses new work in an archived project. Errors: 55000.
+create or replace function devart_private.require_active_project(p_project_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_name text;
+begin
+    select p.name into v_name from devart.projects p
+    where p.id = p_project_id and p.archived_at is not null;
+    if found then
+        raise exception 'The project "%" is archived and accepts no new work.', v_name
+            using errcode = '55000', detail = '{"field": "project"}';
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/091_archived.sql ----
+
+begin;
+-- Archived projects.
+
+-- For maintenance and bridges, which skip the work of an archived project instead of failing.
+create or replace function devart_private.is_archived(p_project_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.projects p where p.id = p_project_id and p.archived_at is not null)
+$$;
+
+-- Refuses new spending outside a task, by the same rule as the gateway. Errors: 55000.
+create or replace function devart_private.require_active_payer(p_project_id uuid, p_agent_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.archive_refusal(p_project_id, p_agent_id) is not null then
+        perform devart_private.require_active_project(p_project_id);
+    end if;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/100_identity.sql ----
 
 begin;
@@ -5969,35 +6832,28 @@ begin
         select greatest(a.role, r.role)
         from devart_private.service_account_keys k
         join devart.service_accounts a on a.id = k.account_id
-        left join devart.user_roles r on r.user_id = k.issued_by
+        left join devart_private.role_in(a.project_id, k.issued_by) r (role) on true
         where k.account_id = p_account_id
           and k.key_id = current_setting('request.jwt.claims')::jsonb ->> 'service_key_id'
           and (k.issued_by is null or r.role is not null));
 end
 $$;
 
--- The app role of the person or service account that calls; null for agents and for people without
--- one. It says what may be read; what may be changed, may_write says.
+-- The role of the calling user or service account in the current project, or null if it has
+-- none. It says what may be read; what may be changed, may_write says.
 create or replace function devart.get_my_role()
 returns devart.app_role language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_same_by_now('select devart.get_my_role()::text');
     return coalesce(
-        (select r.role from devart.user_roles r where r.user_id = devart.my_user_id()),
+        devart_private.role_in(devart.current_project(), devart.my_user_id()),
         devart_private.role_of_script(devart.my_account_id()));
 end
 $$;
 
--- Whether the caller sees everything: an operator, or somebody who has a role. For functions that
--- read with their owner's rights; elsewhere the policies say so (900_policies.sql).
-create or replace function devart_private.sees_all()
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return not devart_private.is_api_caller() or devart.get_my_role() is not null;
-end
-$$;
+-- Replaced by sees_project.
+drop function if exists devart_private.sees_all();
 
 -- Whether the caller may change what belongs to an area of work, which takes this role or a higher
 -- one: the one predicate behind policies and functions. A service account needs the area among its
@@ -6072,6 +6928,81 @@ begin
     if devart_private.is_api_caller() and not devart.may_write(p_area, 'admin') then
         perform devart_private.refuse_writing('admins', p_area);
     end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/102_installation_roles.sql ----
+
+begin;
+-- Rights that do not follow from the role in the current project alone.
+
+-- The caller's role in the project "default", whose admins administer the installation.
+create or replace function devart.installation_role()
+returns devart.app_role language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_same_by_now('select devart.installation_role()::text');
+    return coalesce(
+        devart_private.role_in(devart.default_project(), devart.my_user_id()),
+        (select devart_private.role_of_script(a.id) from devart.service_accounts a
+         where a.id = devart.my_account_id() and a.project_id = devart.default_project()));
+end
+$$;
+
+-- may_write for what belongs to the installation.
+create or replace function devart.may_administer(
+    area devart.area default 'people', least_role devart.app_role default 'admin'
+)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(devart.installation_role() <= may_administer.least_role, false)
+        and devart.may_write(may_administer.area, may_administer.least_role);
+end
+$$;
+
+-- Refuses all but operators and the installation's admins. Errors: 42501.
+create or replace function devart_private.require_installation_admin(
+    p_area devart.area default 'people'
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin(p_area);
+    if devart_private.is_api_caller() and not devart.may_administer(p_area) then
+        perform devart_private.refuse_writing('admins of the installation', p_area);
+    end if;
+end
+$$;
+
+-- Whether the caller reads the costs and budgets of all projects.
+create or replace function devart.reads_all_costs()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller()
+        or coalesce(devart.installation_role() = 'admin', false)
+        or exists (
+            select from devart_private.billing_users b
+            where b.user_id = devart.my_user_id() and not exists (
+                select from devart_private.suspended_users s where s.user_id = b.user_id));
+end
+$$;
+
+-- Whether the caller's role may read the prompts and tool results of the current project.
+-- An agent counts as a supervisor, because any supervisor can issue its keys.
+create or replace function devart.reads_prompts()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller() or exists (
+        select from devart.projects p
+        where p.id = (select devart.current_project())
+          and p.prompt_role >= (select case
+              when coalesce(devart.my_agent_id(), devart.my_task_id()) is null
+              then devart.get_my_role() else 'supervisor' end));
 end
 $$;
 reset role;
@@ -6177,6 +7108,21 @@ begin
 end
 $$;
 
+create or replace function devart_private.is_suspended(p_user_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.suspended_users s where s.user_id = p_user_id)
+$$;
+
+-- Whether users may sign in with passwords and email links.
+create or replace function devart_private.passwords_are_on()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.setting('password_sign_in') is distinct from 'false';
+end
+$$;
+
 -- Makes everything worthless that was asked for in the name of an account, or mailed to its
 -- address, and not used yet.
 create or replace function devart_private.withdraw_links(p_user_id uuid)
@@ -6187,6 +7133,7 @@ set search_path = pg_catalog, pg_temp as $$
         select lower(u.email) from auth.users u where u.id = p_user_id);
     delete from devart_private.sign_in_codes c where c.user_id = p_user_id;
     delete from devart_private.telegram_link_codes c where c.user_id = p_user_id;
+    delete from devart_private.slack_link_codes c where c.user_id = p_user_id;
 $$;
 
 -- Gives an account another password (Argon2id in PHC format). Whoever had the old one is out with
@@ -6204,11 +7151,12 @@ begin
     perform devart_private.end_sessions(p_user_id, p_session_id, 'others');
     perform devart_private.withdraw_links(p_user_id);
     delete from devart_private.telegram_links l where l.user_id = p_user_id;
+    delete from devart_private.slack_links l where l.user_id = p_user_id;
 end
 $$;
 
 -- The same by an operator: nothing that opened the account does any more. Whom GitHub knows by its
--- address is linked again.
+-- address is linked again. While passwords are off, this one lets an admin in for an hour.
 create or replace function devart_private.replace_password(
     p_user_id uuid, p_encrypted_password text
 )
@@ -6217,6 +7165,11 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.set_password(p_user_id, p_encrypted_password, null);
     delete from devart_private.identities i where i.user_id = p_user_id;
+    if not devart_private.passwords_are_on() then
+        insert into devart_private.password_recoveries (user_id, expires_at)
+        values (p_user_id, now() + interval '1 hour')
+        on conflict (user_id) do update set expires_at = excluded.expires_at;
+    end if;
 end
 $$;
 
@@ -6242,7 +7195,8 @@ begin
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
     insert into devart.user_roles as r (user_id, role) values (v_user_id, put_user.app_role)
-    on conflict (user_id) do update set role = excluded.role where r.role <> excluded.role;
+    on conflict (user_id) do update set role = excluded.role, from_group = false
+        where r.role <> excluded.role or r.from_group;
     return v_user_id;
 end
 $$;
@@ -6293,7 +7247,8 @@ begin
         delete from devart.user_roles r where r.user_id = p_user_id;
     else
         insert into devart.user_roles as r (user_id, role) values (p_user_id, p_role)
-        on conflict (user_id) do update set role = excluded.role where r.role <> excluded.role;
+        on conflict (user_id) do update set role = excluded.role, from_group = false
+            where r.role <> excluded.role or r.from_group;
     end if;
 end
 $$;
@@ -6356,8 +7311,14 @@ language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, u.last_sign_in_at, null,
     array(
-        select 'GitHub as ' || coalesce(i.identity_data ->> 'user_name', i.provider_id)
+        select case
+            when i.provider = 'github'
+                then 'GitHub as ' || coalesce(i.identity_data ->> 'user_name', i.provider_id)
+            when i.identity_data -> 'groups_omitted' = 'true' then 'SSO (groups not sent)'
+            else 'SSO' end
         from devart_private.identities i where i.user_id = u.id
+        union all
+        select 'Slack' from devart_private.slack_links l where l.user_id = u.id
         union all
         select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)
     from auth.users u left join devart.user_roles r on r.user_id = u.id
@@ -6380,6 +7341,9 @@ begin
             'email', 'No account has this email address.', 'P0002');
     end if;
     perform devart_private.replace_password(v_user_id, reset_password.encrypted_password);
+    -- An intruder may have created or rotated any of them.
+    perform devart_private.end_gateway_key(k) from devart.gateway_keys k
+    where k.user_id = v_user_id and k.revoked_at is null;
 end
 $$;
 reset role;
@@ -6451,6 +7415,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_session_id uuid;
 begin
+    perform devart_private.lock_user(p_user_id);
+    if devart_private.is_suspended(p_user_id) then
+        return '{"refused": "user_banned"}';
+    end if;
     update auth.users u set last_sign_in_at = now() where u.id = p_user_id;
     if not found then
         return '{"refused": "user_not_found"}';
@@ -6498,7 +7466,25 @@ begin
     if not found then
         return '{"refused": "invalid_credentials"}';
     end if;
+    if not devart_private.passwords_are_on() and not exists (
+        select from devart_private.password_recoveries r
+        where r.user_id = sign_in_by_password.user_id and r.expires_at > now()
+          and devart_private.role_in(devart.default_project(), r.user_id) = 'admin'
+    ) then
+        return '{"refused": "email_provider_disabled"}';
+    end if;
     return devart_private.begin_session(user_id, 'password', refresh_sha256, address);
+end
+$$;
+
+-- Sessions that began before this time have reached their maximum age.
+create or replace function devart_private.session_cutoff()
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        now() - nullif(devart_private.setting_number('session_max_hours'), 0) * interval '1 hour',
+        '-infinity');
 end
 $$;
 
@@ -6525,7 +7511,8 @@ begin
         refused := 'refresh_token_not_found';
     elsif v_session.ended_at is not null then
         refused := 'session_not_found';
-    elsif v_session.refreshed_at < now() - v_idle then
+    elsif v_session.refreshed_at < now() - v_idle
+          or v_session.created_at < devart_private.session_cutoff() then
         perform devart_private.end_sessions(user_id, session_id, 'local');
         refused := 'session_expired';
     end if;
@@ -6636,6 +7623,7 @@ set search_path = pg_catalog, pg_temp as $$
             select from devart_private.sessions s
             where s.id = p_session_id and s.ended_at is not null) then 'session_not_found'
         when not exists (select from auth.users u where u.id = p_user_id) then 'user_not_found'
+        when devart_private.is_suspended(p_user_id) then 'user_banned'
     end
 $$;
 
@@ -6857,7 +7845,8 @@ begin
     when v_letter = 'recovery' then
         v_user_id := devart_private.user_of(v_email);
         -- Who still wants to get in after a day has asked again.
-        v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day';
+        v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
+            and not devart_private.is_suspended(v_user_id);
         if v_is_wanted then
             perform devart_private.ask_for_recovery(
                 v_user_id, write_letter.token_sha256, v_row.payload ->> 'code_challenge');
@@ -6889,6 +7878,9 @@ begin
     for key share;
     if not found then
         return '{"refused": "otp_expired"}';
+    end if;
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
     end if;
     if v_link.code_challenge is not null then
         insert into devart_private.sign_in_codes
@@ -6965,7 +7957,9 @@ declare
     v_user_id uuid := p_link.user_id;
     v_email text;
 begin
-    if p_link.purpose = 'signup' and not devart_private.sign_up_is_open() then
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
+    elsif p_link.purpose = 'signup' and not devart_private.sign_up_is_open() then
         return '{"refused": "signup_disabled"}';
     elsif p_link.purpose in ('invite', 'signup') then
         v_user_id := devart_private.make_user(
@@ -7067,6 +8061,10 @@ declare
 begin
     perform devart_private.lock_user(change_account.user_id);
     v_problem := devart_private.session_problem(user_id, session_id);
+    if v_problem is null and coalesce(encrypted_password, new_email) is not null
+       and not devart_private.passwords_are_on() then
+        v_problem := 'email_provider_disabled';
+    end if;
     if v_problem is null and encrypted_password is not null and not is_proved and not exists (
         select from devart_private.sessions s
         where s.id = session_id and s.created_at > now() - interval '15 minutes'
@@ -7138,7 +8136,8 @@ commit;
 -- ---- sql/idempotent/107_github_sign_in.sql ----
 
 begin;
--- Signing in with GitHub: the way there and back, and whose account it is.
+-- Signing in with GitHub: the way there and back, and whose account it is. OpenID Connect uses the
+-- same trips.
 
 -- Notes that a browser leaves for GitHub. It has ten minutes.
 create or replace function devart_private.leave_for_github(
@@ -7190,6 +8189,9 @@ begin
         if v_user_id is null and not devart_private.sign_up_is_open() and not exists (
             select from devart_private.invitations i
             where i.email = lower(sign_in_by_github.email) and i.expires_at > now()
+            union all
+            select from devart_private.pending_members m
+            where m.email = lower(sign_in_by_github.email)
         ) then
             return 'signup_disabled';
         end if;
@@ -7199,6 +8201,9 @@ begin
         insert into devart_private.identities (provider, provider_id, user_id, identity_data)
         values ('github', github_id, v_user_id, profile)
         on conflict on constraint identities_pkey do nothing;
+    end if;
+    if devart_private.is_suspended(v_user_id) then
+        return 'user_banned';
     end if;
     insert into devart_private.sign_in_codes (code_sha256, user_id, code_challenge, expires_at)
     values (sign_in_by_github.code_sha256, v_user_id, sign_in_by_github.code_challenge,
@@ -7214,7 +8219,8 @@ commit;
 begin;
 -- Forgets what stood for people and does so no more.
 
--- Deletes up to p_limit rows of each kind; returns how many in all.
+-- Ends sessions that have reached their maximum age, and deletes up to p_limit rows of each kind;
+-- returns how many in all.
 create or replace function devart_private.forget_old_sign_ins(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -7222,11 +8228,20 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_idle constant interval := make_interval(
         secs => devart_private.setting_number('session_idle_seconds')::float8);
+    v_cutoff constant timestamptz := devart_private.session_cutoff();
     v_table text;
     v_rows tid[];
     v_count int;
     v_all int := 0;
 begin
+    if isfinite(v_cutoff) then
+        update devart_private.sessions s set ended_at = clock_timestamp()
+        where s.id = any (array(
+            select o.id from devart_private.sessions o
+            where o.ended_at is null and o.created_at < v_cutoff
+            limit p_limit for no key update skip locked));
+        get diagnostics v_all = row_count;
+    end if;
     for v_table, v_rows in
         select f.* from (values
             ('invitations', array(
@@ -7244,6 +8259,10 @@ begin
                 limit p_limit for update skip locked)),
             ('github_trips', array(
                 select o.ctid from devart_private.github_trips o
+                where o.expires_at < now()
+                limit p_limit for update skip locked)),
+            ('device_logins', array(
+                select o.ctid from devart_private.device_logins o
                 where o.expires_at < now()
                 limit p_limit for update skip locked)),
             -- With their refresh tokens. A day is longer than any access token lasts.
@@ -7308,7 +8327,7 @@ begin
         return event;
     end if;
     if v_user_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
-        select r.role into v_role from devart.user_roles r where r.user_id = v_user_id::uuid;
+        v_role := devart_private.role_in(devart.default_project(), v_user_id::uuid);
     end if;
     return jsonb_set(event, '{claims,app_role}', coalesce(to_jsonb(v_role), 'null'));
 end
@@ -7393,7 +8412,7 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'absolute deviation).',
      '{"type": "string", "enum": ["mean", "mad"]}'),
     ('max_lanes', '1000',
-     'The most distinct sets of required capabilities (lanes).',
+     'The most distinct sets of required capabilities (lanes) in one project.',
      '{"type": "integer", "unit": "lanes", "minimum": 1, "maximum": 100000}'),
     ('max_lanes_per_caller', '250',
      'The most distinct sets of required capabilities (lanes) that one caller may create.',
@@ -7440,6 +8459,13 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
     ('session_idle_seconds', '2592000',
      'A session ends after this long without use.',
      '{"type": "number", "unit": "seconds", "minimum": 3600, "maximum": 31536000}'),
+    ('session_max_hours', '0',
+     'A session ends this long after its sign-in, even if it is in use. 0 means no limit.',
+     '{"type": "integer", "unit": "hours", "minimum": 0, "maximum": 8760}'),
+    ('password_sign_in', 'true',
+     'Whether users may sign in with passwords and email links. Test single sign-on before you '
+     'turn this off.',
+     '{"type": "boolean"}'),
     ('marketplace_approval', 'false',
      'Whether a new marketplace version needs approval before it can be installed.',
      '{"type": "boolean"}'),
@@ -7574,7 +8600,7 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -7608,7 +8634,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_setting devart.system_settings;
 begin
-    perform devart_private.require_admin(devart_private.area_of_setting(p_key));
+    perform devart_private.require_installation_admin(devart_private.area_of_setting(p_key));
     perform devart_private.restore_settings(p_key);
     select s.* into v_setting from devart.system_settings s where s.key = p_key for no key update;
     if not found then
@@ -7710,7 +8736,8 @@ declare
     v_account devart.service_accounts;
 begin
     perform devart_private.require_supervisor('people');
-    select a.* into v_account from devart.service_accounts a where a.id = p_account_id for update;
+    select a.* into v_account from devart.service_accounts a
+    where a.id = p_account_id and devart_private.in_project(a.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'account_id', format('No service account has the id %s.', p_account_id), 'P0002');
@@ -7771,8 +8798,11 @@ create or replace function devart.service_account_keys(account_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.sees_all() then
-        return devart_private.live_keys_of_account(service_account_keys.account_id);
+    if devart_private.sees_project(devart.current_project()) then
+        return devart_private.live_keys_of_account((
+            select a.id from devart.service_accounts a
+            where a.id = service_account_keys.account_id
+              and devart_private.in_project(a.project_id)));
     end if;
     return null;
 end
@@ -7861,15 +8891,21 @@ $$;
 -- The live keys that somebody has given out, by a script of theirs too, and may know: those of
 -- scripts open no more than the person may do, those of agents work on. For whoever takes a role
 -- away; until the end of the transaction the person gives out no more. holder: the name of the
--- script or agent.
+-- script, agent or application. An application's gateway key keeps working, so it has is_agents.
 create or replace function devart_private.keys_given_out_by(email text)
 returns table (is_agents boolean, holder text, key_id text)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_person uuid := devart_private.user_of(keys_given_out_by.email);
+    v_actors text[];
 begin
     perform devart_private.lock_user(v_person);
+    v_actors := array(
+        select 'user:' || v_person
+        union all
+        select 'service:' || b.account_id
+        from devart_private.people_behind_scripts b where b.user_id = v_person);
     return query
     select false, a.name, k.key_id
     from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
@@ -7881,11 +8917,15 @@ begin
     join devart.audit_log l
         on l.table_name = 'agent_api_keys' and l.row_id = k.key_id and l.action = 'insert'
     where k.revoked_at is null and coalesce(k.expires_at > now(), true)
-      and l.actor in (
-          select 'user:' || v_person
-          union all
-          select 'service:' || b.account_id
-          from devart_private.people_behind_scripts b where b.user_id = v_person)
+      and l.actor = any (v_actors)
+    union all
+    select true, concat(k.name, ' in ' || nullif(p.name, 'default')), k.prefix
+    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+    -- The creation or rotation that showed the current secret.
+    join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
+        and l.after ->> 'prefix' = k.prefix and (l.before ->> 'prefix') is distinct from k.prefix
+    where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+      and l.actor = any (v_actors)
     order by 1, 2, 3;
 end
 $$;
@@ -7916,7 +8956,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.lock_own_account();
-    perform devart_private.require_admin();
+    perform devart_private.require_installation_admin();
     if p_user_id = devart.my_user_id() then
         perform devart_private.refuse_argument(
             'user_id', 'You cannot do this to your own account. Ask another admin.', '55000');
@@ -7953,8 +8993,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(k)), '[]') from devart_private.keys_given_out_by(p_email) k
 $$;
 
--- Who there is: admins see everybody with an account or an invitation (until invited_until), and
--- where else each is known; others who supervise see those who do, too. Not for scripts.
+-- Installation admins see every account and invitation, and the linked identities. A project's
+-- admins see its members, and its supervisors see those who supervise. Not for service accounts.
 -- Errors: 42501.
 create or replace function devart.users()
 returns table (
@@ -7965,7 +9005,7 @@ language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor();
-    if not devart_private.is_api_caller() or devart.get_my_role() = 'admin' then
+    if not devart_private.is_api_caller() or devart.installation_role() = 'admin' then
         return query select l.* from devart_private.list_users() l;
         return;
     end if;
@@ -7973,9 +9013,10 @@ begin
     return query
     select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, null::timestamptz,
            null::timestamptz, '{}'::text[]
-    from devart.user_roles r join auth.users u on u.id = r.user_id
+    from devart_private.members_of(devart.current_project()) r
+    join auth.users u on u.id = r.user_id
     -- The enum begins with who may do the most.
-    where r.role <= 'supervisor'
+    where r.role <= 'supervisor' or (select devart.get_my_role()) = 'admin'
     order by 2;
 end
 $$;
@@ -7989,12 +9030,10 @@ language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin_of(null);
-    if not coalesce(
-        invite_user.email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
+    perform devart_private.check_email(invite_user.email);
+    if invite_user.role is null and not exists (
+        select from devart_private.pending_members m where m.email = lower(invite_user.email)
     ) then
-        perform devart_private.refuse_argument(
-            'email', 'must be an email address, such as ada@example.org');
-    elsif invite_user.role is null then
         perform devart_private.refuse_argument('role', 'must be given');
     end if;
     perform devart_private.invite_user(invite_user.email, invite_user.role);
@@ -8140,11 +9179,311 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/118_projects.sql ----
+
+begin;
+-- Creating, changing and listing projects.
+
+-- The id of a project in which the caller is a user with at least this role. Errors: 42501.
+create or replace function devart_private.project_to_manage(p_name text, p_role devart.app_role)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart.my_user_id();
+    v_project_id uuid := (select p.id from devart.projects p where p.name = p_name);
+    v_role devart.app_role := 'admin';
+begin
+    if devart_private.is_api_caller() then
+        perform devart_private.require_same_by_now(
+            'select devart_private.role_in($1, $2)::text', v_project_id, v_user_id);
+        v_role := devart_private.role_in(v_project_id, v_user_id);
+    end if;
+    if v_project_id is null or v_role is null then
+        perform devart_private.refuse_project(p_name);
+    elsif v_role > p_role then
+        perform devart_private.refuse_writing(p_role || 's of the project', 'people');
+    end if;
+    return v_project_id;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501.
+create or replace function devart.create_project(name text)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project devart.projects;
+begin
+    perform devart_private.require_installation_admin();
+    if not coalesce(create_project.name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
+        perform devart_private.refuse_argument(
+            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
+    end if;
+    insert into devart.projects as p (name) values (create_project.name)
+    on conflict do nothing
+    returning p.* into v_project;
+    if not found then
+        perform devart_private.refuse_argument(
+            'name', format('A project named "%s" already exists.', create_project.name), '23505');
+    end if;
+    -- Until there is a second project, these keep "on conflict (name)" working.
+    if to_regclass('devart.agents_single_project_idx') is not null then
+        drop index if exists devart.agents_single_project_idx, devart.schedules_single_project_idx,
+            devart.workflows_single_project_idx;
+    end if;
+    return v_project;
+end
+$$;
+
+-- changes: prompt_role, archived. Errors: 22023, 42501, 55000 "default" cannot be archived.
+create or replace function devart.update_project(name text, changes jsonb)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart_private.project_to_manage(update_project.name, 'admin');
+    v_project devart.projects;
+begin
+    perform devart_private.check_changes(changes, '{prompt_role,archived}');
+    if changes -> 'prompt_role' not in ('"viewer"', '"supervisor"', '"admin"') then
+        perform devart_private.refuse_argument(
+            'prompt_role', 'must be viewer, supervisor or admin');
+    end if;
+    if changes ? 'archived' then
+        perform devart_private.require_installation_admin();
+        if jsonb_typeof(changes -> 'archived') <> 'boolean' then
+            perform devart_private.refuse_argument('archived', 'must be true or false');
+        elsif changes -> 'archived' = 'true' and v_project_id = devart.default_project() then
+            perform devart_private.refuse_argument(
+                'name', 'The project "default" cannot be archived.', '55000');
+        end if;
+    end if;
+    update devart.projects p
+    set prompt_role = coalesce((changes ->> 'prompt_role')::devart.app_role, p.prompt_role),
+        archived_at = case (changes ->> 'archived')::boolean
+            when true then coalesce(p.archived_at, now())
+            when false then null
+            else p.archived_at end
+    where p.id = v_project_id
+    returning p.* into v_project;
+    return v_project;
+end
+$$;
+
+-- role is null for an agent, and for a billing user who is not a member.
+create or replace function devart.my_projects()
+returns table (
+    id uuid, name text, role devart.app_role, prompt_role devart.app_role, created_at timestamptz,
+    archived_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart.my_user_id();
+    v_lists_all boolean := v_user_id is not null and devart.reads_all_costs();
+    v_own uuid;
+    v_role devart.app_role;
+begin
+    if not devart_private.is_api_caller() then
+        v_lists_all := true;
+        v_role := 'admin';
+    elsif coalesce(devart.my_account_id(), devart.my_agent_id(), devart.my_task_id()) is not null
+    then
+        v_own := devart.current_project();
+        v_role := devart.get_my_role();
+    end if;
+    return query
+    select p.id, p.name, coalesce(r.role, v_role), p.prompt_role, p.created_at, p.archived_at
+    from devart.projects p left join devart_private.role_in(p.id, v_user_id) r (role) on true
+    where v_lists_all or r.role is not null or p.id = v_own
+    order by p.id <> devart.default_project(), p.name;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/119_project_members.sql ----
+
+begin;
+-- Members of projects, and billing users.
+
+-- A null role removes the member. Returns whether the membership is pending, because no confirmed
+-- account has the address yet. Errors: 22023, 42501, P0002, 55000 the caller's own membership.
+create or replace function devart.set_project_member(project text, email text, role devart.app_role)
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id uuid;
+    v_user_id uuid;
+begin
+    perform devart_private.lock_own_account();
+    v_project_id := devart_private.project_to_manage(project, 'admin');
+    perform devart_private.check_email(email);
+    select u.id into v_user_id from auth.users u
+    where u.id = (select devart_private.user_of(email)) and u.email_confirmed_at is not null;
+    if v_user_id = devart.my_user_id() then
+        perform devart_private.refuse_argument(
+            'email', 'You cannot change your own role. Ask another admin.', '55000');
+    end if;
+    perform devart_private.lock_user(v_user_id);
+    if role is not null and v_user_id is not null then
+        perform devart_private.put_member(v_project_id, v_user_id, role);
+        return false;
+    elsif role is not null then
+        insert into devart_private.pending_members
+        values (v_project_id, lower(email), role, devart.my_user_id())
+        on conflict on constraint pending_members_pkey do update
+            set role = excluded.role, added_by = excluded.added_by;
+        return true;
+    elsif v_user_id is null then
+        delete from devart_private.pending_members m
+        where m.project_id = v_project_id and m.email = lower(email);
+    elsif v_project_id = devart.default_project() then
+        delete from devart.user_roles r where r.user_id = v_user_id;
+    else
+        delete from devart.project_members m
+        where m.project_id = v_project_id and m.user_id = v_user_id;
+    end if;
+    if not found then
+        perform devart_private.refuse_argument(
+            'email', format('The project "%s" has no member %s.', project, email), 'P0002');
+    end if;
+    return false;
+end
+$$;
+
+-- Grants a role by hand, so that no group takes it away.
+create or replace function devart_private.put_member(
+    p_project_id uuid, p_user_id uuid, p_role devart.app_role
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_project_id = devart.default_project() then
+        insert into devart.user_roles (user_id, role) values (p_user_id, p_role)
+        on conflict (user_id) do update set role = excluded.role, from_group = false;
+    else
+        insert into devart.project_members (project_id, user_id, role)
+        values (p_project_id, p_user_id, p_role)
+        on conflict (project_id, user_id) do update set role = excluded.role, from_group = false;
+    end if;
+end
+$$;
+
+-- A pending membership counts only while the user who added it is an admin. Otherwise a removed
+-- admin could return through a second address.
+create or replace function devart_private.admit_pending_member()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_pending devart_private.pending_members;
+begin
+    for v_pending in
+        delete from devart_private.pending_members m where m.email = lower(new.email) returning m.*
+    loop
+        if v_pending.added_by is null
+           or devart_private.role_in(v_pending.project_id, v_pending.added_by) = 'admin' then
+            perform devart_private.put_member(v_pending.project_id, new.id, v_pending.role);
+        end if;
+    end loop;
+    return null;
+end
+$$;
+create or replace trigger admit_new_member after insert on auth.users
+    for each row when (new.email_confirmed_at is not null)
+    execute function devart_private.admit_pending_member();
+create or replace trigger admit_confirmed_member after update of email_confirmed_at on auth.users
+    for each row when (old.email_confirmed_at is null and new.email_confirmed_at is not null)
+    execute function devart_private.admit_pending_member();
+
+-- user_id is null for a pending membership. Errors: 42501.
+create or replace function devart.list_project_members(project text)
+returns table (user_id uuid, email text, role devart.app_role, from_group boolean)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart_private.project_to_manage(project, 'admin');
+begin
+    return query
+    select u.id, coalesce(nullif(u.email::text, ''), u.id::text), a.role, a.from_group
+    from (
+        select r.user_id, r.role, r.from_group from devart.user_roles r
+        where v_project_id = devart.default_project()
+        union all
+        select m.user_id, m.role, m.from_group from devart.project_members m
+        where m.project_id = v_project_id
+    ) a join auth.users u on u.id = a.user_id
+    union all
+    select null, m.email, m.role, false from devart_private.pending_members m
+    where m.project_id = v_project_id
+    order by 2;
+end
+$$;
+
+-- Errors: 22023, 42501, P0002 no such account.
+create or replace function devart.set_billing_user(email text, enabled boolean)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(set_billing_user.email);
+begin
+    perform devart_private.require_installation_admin();
+    if v_user_id is null then
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
+    elsif enabled is null then
+        perform devart_private.refuse_argument('enabled', 'must be true or false');
+    elsif enabled then
+        insert into devart_private.billing_users values (v_user_id) on conflict do nothing;
+    else
+        delete from devart_private.billing_users b where b.user_id = v_user_id;
+    end if;
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart.billing_users()
+returns table (user_id uuid, email text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_installation_admin();
+    return query
+    select u.id, u.email::text
+    from devart_private.billing_users b join auth.users u on u.id = b.user_id
+    order by 2;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/120_audit.sql ----
 
 begin;
 -- One trigger writes the audit log, for each table whose changes are management. Hashes of keys are
 -- nobody's business there.
+
+-- The project whose admins may read the entry: the row's own or its parent's. Entries about the
+-- installation, and those whose parent is gone, belong to the project "default".
+create or replace function devart_private.project_of_audited(p_table text, p_row jsonb)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((p_row ->> 'project_id')::uuid, case p_table
+        when 'projects' then (p_row ->> 'id')::uuid
+        when 'marketplace_items' then (p_row ->> 'publisher_project_id')::uuid
+        when 'agent_api_keys' then (
+            select a.project_id from devart.agents a where a.id = (p_row ->> 'agent_id')::uuid)
+        when 'service_account_keys' then (
+            select a.project_id from devart.service_accounts a
+            where a.id = (p_row ->> 'account_id')::uuid)
+        when 'acknowledged_failures' then (
+            select t.project_id from devart.tasks t where t.id = (p_row ->> 'id')::uuid)
+        when 'service_prices' then (
+            select (to_jsonb(s) ->> 'project_id')::uuid from devart.service_registry s
+            where s.id = (p_row ->> 'service_id')::uuid)
+    end, devart.default_project());
+end
+$$;
 
 create or replace function devart_private.audit()
 returns trigger language plpgsql security definer
@@ -8154,15 +9493,29 @@ declare
     v_before jsonb := case when tg_op <> 'INSERT' then to_jsonb(old) - 'key_sha256' end;
     v_after jsonb := case when tg_op <> 'DELETE' then to_jsonb(new) - 'key_sha256' end;
 begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name,
-            coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id'),
-            v_before, v_after);
+            coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id',
+                     v_row ->> 'email'),
+            v_before, v_after, devart_private.project_of_audited(tg_table_name, v_row));
     return null;
 end
 $$;
 
 create or replace trigger user_roles_audit after insert or update or delete on devart.user_roles
+    for each row execute function devart_private.audit();
+
+create or replace trigger projects_audit after insert or update or delete
+    on devart.projects
+    for each row execute function devart_private.audit();
+create or replace trigger project_members_audit after insert or update or delete
+    on devart.project_members
+    for each row execute function devart_private.audit();
+create or replace trigger pending_members_audit after insert or update or delete
+    on devart_private.pending_members
+    for each row execute function devart_private.audit();
+create or replace trigger billing_users_audit after insert or update or delete
+    on devart_private.billing_users
     for each row execute function devart_private.audit();
 
 create or replace trigger invitations_audit after insert or update or delete
@@ -8221,8 +9574,8 @@ create or replace function devart_private.audit_deleted_tasks()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before)
-    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
+    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o), o.project_id
     from old_tasks o
     where not exists (
         select from devart_private.retention_rounds r
@@ -8273,17 +9626,293 @@ create or replace function devart.audit_entries(
 returns setof devart.audit_log language plpgsql stable security definer
 -- Planned for what is asked for: each has its index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+    v_project_id uuid := devart.current_project();
 begin
     perform devart_private.check_max_rows(audit_entries.max_rows);
     perform devart_private.require_admin_to_look();
     return query
     select l.* from devart.audit_log l
-    where (audit_entries.table_name is null or l.table_name = audit_entries.table_name)
+    where l.project_id = v_project_id
+      and (audit_entries.table_name is null or l.table_name = audit_entries.table_name)
       and (audit_entries.row_id is null or l.row_id = audit_entries.row_id)
       and (audit_entries.actor is null or l.actor = audit_entries.actor)
       and (audit_entries.before is null or l.id < audit_entries.before)
     order by l.id desc limit audit_entries.max_rows;
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/126_group_roles.sql ----
+
+begin;
+-- Roles that the identity provider's groups grant.
+
+-- A null role removes the mapping. Errors: 22023, 42501, P0002.
+create or replace function devart.set_group_role(
+    group_name text, project text, role devart.app_role
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id uuid;
+begin
+    perform devart_private.require_admin_of(null);
+    v_project_id := devart_private.project_to_manage(project, 'admin');
+    if group_name is null or length(group_name) not between 1 and 500
+       or group_name ~ '^\s|\s$|[[:cntrl:]]' then
+        perform devart_private.refuse_argument(
+            'group_name', 'must be one line of 1 to 500 characters, without spaces at its ends');
+    end if;
+    if role is not null then
+        insert into devart_private.group_roles (project_id, group_name, role)
+        values (v_project_id, group_name, role)
+        on conflict on constraint group_roles_group_key do update set role = excluded.role;
+        return;
+    end if;
+    delete from devart_private.group_roles g
+    where g.project_id = v_project_id and g.group_name = group_name;
+    if not found then
+        perform devart_private.refuse_argument('group_name', format(
+            'The group "%s" has no role in the project "%s".', group_name, project), 'P0002');
+    end if;
+end
+$$;
+
+create or replace trigger group_roles_audit after insert or update or delete
+    on devart_private.group_roles
+    for each row execute function devart_private.audit();
+
+-- Errors: 42501.
+create or replace function devart.group_roles()
+returns table (group_name text, project text, role devart.app_role)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_installation_admin();
+    return query
+    select g.group_name, p.name::text, g.role
+    from devart_private.group_roles g join devart.projects p on p.id = g.project_id
+    order by 1, 2;
+end
+$$;
+
+-- Gives a user the highest role of their groups in each project, and removes the roles of groups
+-- that they left. Roles that were granted by hand are not changed. The caller locks the account.
+create or replace function devart_private.apply_groups(p_user_id uuid, p_groups text[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    with granted as (
+        -- The enum begins with the highest role.
+        select g.project_id, min(g.role) as role from devart_private.group_roles g
+        where g.group_name = any (p_groups) group by g.project_id
+    ), left_default as (
+        delete from devart.user_roles r
+        where r.user_id = p_user_id and r.from_group
+          and devart.default_project() not in (select g.project_id from granted g)
+    ), left_others as (
+        delete from devart.project_members m
+        where m.user_id = p_user_id and m.from_group
+          and m.project_id not in (select g.project_id from granted g)
+    ), joined_default as (
+        insert into devart.user_roles as r (user_id, role, from_group)
+        select p_user_id, g.role, true from granted g where g.project_id = devart.default_project()
+        on conflict (user_id) do update set role = excluded.role
+            where r.from_group and r.role <> excluded.role
+    )
+    insert into devart.project_members as m (project_id, user_id, role, from_group)
+    select g.project_id, p_user_id, g.role, true from granted g
+    where g.project_id <> devart.default_project()
+    on conflict (project_id, user_id) do update set role = excluded.role
+        where m.from_group and m.role <> excluded.role
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/127_oidc_sign_in.sql ----
+
+begin;
+-- Sign-in with OpenID Connect, after the API has verified the ID token.
+
+-- Stores the code that the user's browser exchanges for a session, or returns an error code.
+-- email is null unless it is verified or trusted, and only the first sign-in uses it. groups is
+-- null if the provider left them out, which changes no role.
+create or replace function devart_private.sign_in_by_oidc(
+    issuer text, subject text, email text, groups text[], code_sha256 bytea, code_challenge text
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_identity constant text := issuer || ' ' || subject;
+    v_user_id uuid;
+begin
+    -- A reset may unlink the identity during the wait, so it is read again.
+    perform devart_private.lock_user(i.user_id)
+    from devart_private.identities i where i.provider = 'oidc' and i.provider_id = v_identity;
+    select i.user_id into v_user_id
+    from devart_private.identities i where i.provider = 'oidc' and i.provider_id = v_identity;
+    if not found then
+        if email is null then
+            return 'oidc_email_not_verified';
+        end if;
+        v_user_id := coalesce(
+            devart_private.user_of(email), devart_private.make_user(null, email, null, null));
+        perform devart_private.lock_user(v_user_id);
+        -- A new employee who gets a former one's address must not get their account.
+        if exists (
+            select from devart_private.identities i
+            where i.user_id = v_user_id and i.provider = 'oidc'
+              and i.identity_data ->> 'iss' = issuer and i.provider_id <> v_identity
+        ) then
+            return 'identity_already_exists';
+        end if;
+    end if;
+    if devart_private.is_suspended(v_user_id) then
+        return 'user_banned';
+    end if;
+    insert into devart_private.identities (provider, provider_id, user_id, identity_data)
+    values ('oidc', v_identity, v_user_id,
+            jsonb_build_object('iss', issuer, 'sub', subject, 'groups_omitted', groups is null))
+    on conflict on constraint identities_pkey do update
+        set identity_data = excluded.identity_data, last_sign_in_at = now();
+    if groups is not null then
+        perform devart_private.apply_groups(v_user_id, groups);
+    end if;
+    insert into devart_private.sign_in_codes (code_sha256, user_id, code_challenge, expires_at)
+    values (sign_in_by_oidc.code_sha256, v_user_id, sign_in_by_oidc.code_challenge,
+            now() + interval '5 minutes');
+    return null;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/128_device_logins.sql ----
+
+begin;
+-- `devart login`: a terminal shows a code, and its user confirms it in a signed-in browser.
+
+-- Returns the code, such as WDJB-MJHT. It has only consonants, so that it is easy to type.
+create or replace function devart_private.begin_device_login(device_sha256 bytea, address text)
+returns text language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.device_logins (device_sha256, user_code, address, expires_at)
+    values (
+        begin_device_login.device_sha256,
+        translate(left(gen_random_uuid()::text, 8), '0123456789abcdef', 'BCDFGHJKMNPRSTWX'),
+        begin_device_login.address, now() + interval '10 minutes')
+    returning overlay(user_code placing '-' from 5 for 0)
+$$;
+
+-- Returns an error code, or null. If address is given, the login must have come from there.
+create or replace function devart_private.confirm_device_login(
+    session_id uuid, user_code text, address text
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_login devart_private.device_logins;
+begin
+    if not exists (select from devart_private.sessions s where s.id = session_id) then
+        return 'session_not_found';
+    end if;
+    select l.* into v_login from devart_private.device_logins l
+    where l.user_code = upper(translate(user_code, '- ', ''))
+      and l.session_id is null and l.expires_at > now()
+    for update;
+    if not found then
+        return 'device_code_not_found';
+    elsif v_login.address <> address then
+        return 'device_elsewhere';
+    end if;
+    update devart_private.device_logins l set session_id = session_id
+    where l.device_sha256 = v_login.device_sha256;
+    return null;
+end
+$$;
+
+-- Exchanges a confirmed login for a session, once. The new session is as old as the one that
+-- confirmed it. Otherwise a user could renew a session forever without signing in.
+create or replace function devart_private.sign_in_by_device(
+    device_sha256 bytea, refresh_sha256 bytea
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_login record;
+    v_session_id uuid;
+begin
+    select l.address, s.user_id, s.created_at into v_login
+    from devart_private.device_logins l left join devart_private.sessions s on s.id = l.session_id
+    where l.device_sha256 = sign_in_by_device.device_sha256 and l.expires_at > now();
+    if found and v_login.user_id is null then
+        return '{"refused": "authorization_pending"}';
+    end if;
+    perform devart_private.lock_user(v_login.user_id);
+    delete from devart_private.device_logins l using devart_private.sessions s
+    where l.device_sha256 = sign_in_by_device.device_sha256 and s.id = l.session_id
+      and s.user_id = v_login.user_id and not devart_private.is_suspended(s.user_id)
+      and s.ended_at is null and s.created_at >= devart_private.session_cutoff();
+    if not found then
+        return '{"refused": "device_code_not_found"}';
+    end if;
+    v_session_id := devart_private.begin_session(
+        v_login.user_id, 'device', refresh_sha256, v_login.address) ->> 'session_id';
+    update devart_private.sessions s set created_at = v_login.created_at where s.id = v_session_id;
+    return devart_private.session_document(v_session_id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/129_suspensions.sql ----
+
+begin;
+-- Suspended users keep their account, but have no role (role_in) and no session (begin_session).
+
+-- Returns the keys that the user issued. Errors: 22023, 42501, P0002, 55000 oneself.
+create or replace function devart.set_user_suspended(user_id uuid, suspended boolean)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.require_admin_of(user_id);
+    perform devart_private.lock_user(user_id);
+    if not exists (select from auth.users u where u.id = user_id) then
+        perform devart_private.refuse_argument(
+            'user_id', format('No account has the id %s.', user_id), 'P0002');
+    elsif suspended is null then
+        perform devart_private.refuse_argument('suspended', 'must be true or false');
+    elsif suspended then
+        insert into devart_private.suspended_users values (user_id) on conflict do nothing;
+        perform devart_private.end_sessions(user_id, null, 'global');
+        perform devart_private.withdraw_links(user_id);
+        -- A suspended admin must not return through an invitation to a second address.
+        with withdrawn as (
+            delete from devart_private.invitations i where i.invited_by = user_id returning i.email
+        )
+        delete from devart_private.mailed_links l using withdrawn w
+        where l.email = w.email and l.purpose = 'invite';
+    else
+        delete from devart_private.suspended_users s where s.user_id = user_id;
+    end if;
+    return devart_private.keys_to_replace(devart_private.address_of(user_id));
+end
+$$;
+
+create or replace trigger suspended_users_audit after insert or delete
+    on devart_private.suspended_users
+    for each row execute function devart_private.audit();
+
+-- Empty except for operators and admins of the installation.
+create or replace function devart.suspended_users()
+returns table (user_id uuid, suspended_at timestamptz) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select s.user_id, s.suspended_at from devart_private.suspended_users s
+    where (select not devart_private.is_api_caller() or devart.may_administer())
 $$;
 reset role;
 commit;
@@ -8294,14 +9923,35 @@ begin;
 -- Idempotency-Key: the first request's answer is kept for a day and given again.
 -- Both functions run in the transaction of the change, so key, change and answer commit together.
 
+-- A user's keys are per project. Outside "default", the principal becomes user:<uuid>@<project id>.
+-- A name that is no project is kept out of "default" too; the request is then refused.
+create or replace function devart_private.principal_in_project(p_principal text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := substring(p_principal from '^user:(.*)');
+    v_name text :=
+        nullif(current_setting('request.jwt.claims', true), '')::jsonb ->> 'devart_project';
+begin
+    if v_user_id is null then
+        return p_principal;
+    end if;
+    return concat_ws('@', p_principal, nullif(
+        case when v_name is null then devart_private.home_project(v_user_id)
+            else coalesce((select p.id from devart.projects p where p.name = v_name), v_user_id)
+        end, devart.default_project()));
+end
+$$;
+
 -- What the principal may do, when it is a person's (user:<uuid>) or a script's (service:<uuid>,
 -- whose key the request's claims name); null for agents.
 create or replace function devart_private.role_of_principal(p_principal text)
 returns devart.app_role language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(
-        (select r.role from devart.user_roles r
-         where r.user_id = substring(p_principal from '^user:(.*)')::uuid),
+        devart_private.role_in(
+            coalesce(substring(p_principal from '^user:.*@(.*)')::uuid, devart.default_project()),
+            substring(p_principal from '^user:([^@]*)')::uuid),
         devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
@@ -8341,6 +9991,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_kept devart_private.idempotency;
 begin
+    principal := devart_private.principal_in_project(principal);
     insert into devart_private.idempotency (principal, key, request_hash, app_role)
     values (begin_idempotent.principal, begin_idempotent.key, begin_idempotent.request_hash,
             devart_private.role_of_principal(begin_idempotent.principal))
@@ -8380,6 +10031,7 @@ create or replace function devart_private.finish_idempotent(
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
+    principal := devart_private.principal_in_project(principal);
     if finish_idempotent.status = 402
        and finish_idempotent.body ->> 'code' in ('stopped', 'paused') then
         delete from devart_private.idempotency i
@@ -8441,6 +10093,20 @@ begin
     if char_length(p_value) not between 1 and p_most then
         perform devart_private.refuse_argument(
             p_field, format('must be 1 to %s characters long', p_most));
+    end if;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_email(p_email text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not coalesce(
+        p_email ~ '^[^@[:space:][:cntrl:]]{1,64}@[^@[:space:][:cntrl:]]{1,255}$', false
+    ) then
+        perform devart_private.refuse_argument(
+            'email', 'must be an email address, such as ada@example.org');
     end if;
 end
 $$;
@@ -8896,6 +10562,24 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/152_unregister_topic.sql ----
+
+begin;
+-- Disables a topic whose bridge has started without the settings for it, and discards the messages
+-- that are waiting. Errors: 42501 another bridge's topic.
+create or replace function devart_private.unregister_topic(p_topic text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_bridge_of(p_topic);
+    update devart.system_settings s set value = s.value - p_topic, updated_at = now()
+    where s.key = 'outbox_topics' and s.value ? p_topic;
+    delete from devart_private.outbox o where o.topic = p_topic and o.buried_at is null;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/155_outbox_operators.sql ----
 
 begin;
@@ -9065,6 +10749,9 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_max_rows(outbox_rows.max_rows);
     perform devart_private.require_admin_to_look();
+    if devart_private.is_api_caller() and devart.installation_role() is distinct from 'admin' then
+        raise exception 'only admins of the installation may see this' using errcode = '42501';
+    end if;
     return query
     select r.* from devart_private.outbox_rows(
         outbox_rows.only_topic, coalesce(outbox_rows.only_buried, false), outbox_rows.max_rows,
@@ -9077,7 +10764,7 @@ create or replace function devart_private.check_buried_rows(p_topic text, p_ids 
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.require_admin();
+    perform devart_private.require_installation_admin();
     if num_nonnulls(p_topic, p_ids) <> 1 then
         perform devart_private.refuse_argument('ids', 'Specify exactly one of ids and topic.');
     elsif cardinality(p_ids) > 1000 then
@@ -9119,11 +10806,16 @@ begin;
 -- that takes alerts. Alerts of one key are delivered in order. p_payload: a JSON object; the
 -- message is that with the member kind. What was put into the setting by hand and is no such topic
 -- is passed over: nothing there may hinder the charge that has something to tell.
-create or replace function devart_private.alert(p_kind text, p_key text, p_payload jsonb)
+-- Alerts about the installation belong to the project "default".
+drop function if exists devart_private.alert(text, text, jsonb);
+create or replace function devart_private.alert(
+    p_kind text, p_key text, p_payload jsonb, p_project_id uuid default devart.default_project()
+)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart.alerts (kind, key, payload, messages)
-    select p_kind, p_key, p_payload, coalesce(jsonb_object_agg(t.topic, devart_private.put_message(
+    insert into devart.alerts (project_id, kind, key, payload, messages)
+    select p_project_id, p_kind, p_key, p_payload,
+        coalesce(jsonb_object_agg(t.topic, devart_private.put_message(
         t.topic, p_key, jsonb_build_object('kind', p_kind) || p_payload)), '{}')
     from (
         select distinct e #>> '{}' as topic
@@ -9131,6 +10823,8 @@ set search_path = pg_catalog, pg_temp as $$
             devart_private.setting('outbox_topics'),
             '$[0 to 99] ? (@ like_regex "^[a-z][a-z0-9_]{0,30}[.]alert$")') e
     ) t
+    -- Telegram's shared chats belong to "default" (723_telegram_projects.sql).
+    where t.topic <> 'telegram.alert' or p_project_id = devart.default_project()
 $$;
 
 -- Forgets at most p_limit alerts that are older than 30 days. Returns how many.
@@ -9187,6 +10881,124 @@ create or replace trigger tasks_before_requeue before update of status on devart
 -- What follows from each change (pg_devart/src/tasks/history.rs) is called by the constraint
 -- tasks_after_status_change (sql/incremental/0421_next_mover.sql). That is made once: nobody reads
 -- tasks meanwhile.
+reset role;
+commit;
+
+-- ---- sql/idempotent/202_task_projects.sql ----
+
+begin;
+-- The project of a task. A new task inherits it in pg_devart/src/tasks/project.rs.
+
+create or replace function devart_private.has_one_project()
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not exists (select from devart.projects p where p.id <> devart.default_project());
+end
+$$;
+
+-- Errors: 55000.
+create or replace function devart_private.keep_project()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.project_id is distinct from old.project_id then
+        raise exception 'project_id cannot be changed'
+            using errcode = '55000', detail = '{"field": "project_id"}';
+    end if;
+    return new;
+end
+$$;
+create or replace trigger tasks_keep_project before update of project_id on devart.tasks
+    for each row execute function devart_private.keep_project();
+create or replace trigger agents_keep_project before update of project_id on devart.agents
+    for each row execute function devart_private.keep_project();
+
+-- Errors: 23503 the service does not exist, or the project cannot use it.
+create or replace function devart_private.check_task_service(p_project_id uuid, p_service_id uuid)
+returns void language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.service_usable(p_service_id, p_project_id) then
+        perform devart_private.refuse_argument(
+            'service_id', format('No service has the id %s.', p_service_id), '23503');
+    end if;
+end
+$$;
+
+-- Checks a new task that belongs to no run. A running task can still create children in an archived
+-- project, so that it can finish. Errors: 23503 the project or the service, 42501, 55000 archived.
+create or replace function devart_private.check_new_task(
+    p_project_id uuid, p_parent_task_id uuid, p_service_id uuid
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_active boolean;
+begin
+    select p.archived_at is null into v_is_active from devart.projects p where p.id = p_project_id;
+    if v_is_active
+       and (p_service_id is null or devart_private.service_usable(p_service_id, p_project_id)) then
+        return;
+    end if;
+    -- Policies are checked after the trigger, and the errors below describe the project.
+    if devart.my_id() is not null and not devart_private.in_project(p_project_id) then
+        raise exception 'new row violates row-level security policy "project" for table "tasks"'
+            using errcode = '42501';
+    elsif v_is_active is null then
+        perform devart_private.refuse_argument(
+            'project_id', format('No project has the id %s.', p_project_id), '23503');
+    end if;
+    perform devart_private.check_task_service(p_project_id, p_service_id);
+    if not exists (
+        select from devart.tasks t
+        where t.id = p_parent_task_id and t.status = 'IN_PROGRESS' and t.project_id = p_project_id
+    ) then
+        perform devart_private.require_active_project(p_project_id);
+    end if;
+end
+$$;
+
+-- Those of the tasks that the caller can address by id.
+create or replace function devart_private.tasks_in_project(p_task_ids uuid[])
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_project_id uuid := case when devart_private.is_api_caller() then devart.current_project() end;
+begin
+    return array(
+        select t.id from devart.tasks t
+        where t.id = any (p_task_ids) and t.project_id = coalesce(v_project_id, t.project_id));
+end
+$$;
+
+-- Whether the task exists and the caller may read it.
+create or replace function devart_private.may_see_task(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.sees_project(t.project_id) or devart.is_my_task(t.id)
+        from devart.tasks t where t.id = p_task_id), false);
+end
+$$;
+
+-- A task that the caller may read. Errors: P0002 for callers with a role, 42501 for others.
+create or replace function devart_private.visible_task(p_task_id uuid)
+returns devart.tasks language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.may_see_task(p_task_id) then
+        if not devart_private.sees_project(devart.current_project()) then
+            raise exception 'you do not have access to this task' using errcode = '42501';
+        end if;
+        perform devart_private.refuse_argument(
+            'task_id', format('No task has the id %s.', p_task_id), 'P0002');
+    end if;
+    return (select t from devart.tasks t where t.id = p_task_id);
+end
+$$;
 reset role;
 commit;
 
@@ -9415,7 +11227,9 @@ begin
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
     perform devart_private.check_length('reason', trust_task.reason, 1000);
-    select t.* into v_before from devart.tasks t where t.id = trust_task.task_id for no key update;
+    select t.* into v_before from devart.tasks t
+    where t.id = trust_task.task_id and devart_private.in_project(t.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', trust_task.task_id), 'P0002');
@@ -9426,10 +11240,11 @@ begin
     update devart.tasks t set trust = 'internal', repository = null
     where t.id = trust_task.task_id
     returning t.* into v_task;
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), 'trust', 'tasks', v_task.id::text,
             jsonb_build_object('trust', v_before.trust, 'repository', v_before.repository),
-            jsonb_build_object('trust', v_task.trust, 'reason', trust_task.reason));
+            jsonb_build_object('trust', v_task.trust, 'reason', trust_task.reason),
+            v_task.project_id);
     return v_task;
 end
 $$;
@@ -9463,14 +11278,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task devart.tasks;
 begin
-    if not devart_private.sees_all() and not devart.is_my_task(acts_to_approve.task_id) then
-        raise exception 'you do not have access to this task' using errcode = '42501';
-    end if;
-    select t.* into v_task from devart.tasks t where t.id = acts_to_approve.task_id;
-    if not found then
-        perform devart_private.refuse_argument(
-            'task_id', format('No task has the id %s.', acts_to_approve.task_id), 'P0002');
-    end if;
+    v_task := devart_private.visible_task(acts_to_approve.task_id);
     -- An agent may do in the name of one task what strangers wrote in another that it can read.
     select case when r.task_ids is null then 'internal' else 'external' end, r.repository
     into v_task.trust, v_task.repository
@@ -9486,8 +11294,24 @@ commit;
 -- ---- sql/idempotent/210_lanes.sql ----
 
 begin;
--- Lanes: the sets of capabilities that tasks require (docs/design/claiming.md). One is made with
--- its first task and goes when nobody has needed it for a day.
+-- Lanes: the sets of capabilities that a project's tasks require (docs/design/claiming.md). One is
+-- made with its first task and goes when nobody has needed it for a day.
+
+-- Created here, in one transaction with the functions: the extension takes this index as the sign
+-- that the database has projects (pg_devart/src/projects.rs).
+create index if not exists lanes_project_idx on devart_private.lanes (project_id, id);
+
+-- Every project has a general lane, for tasks that require nothing.
+create or replace function devart_private.projects_make_lane()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.lanes (project_id, required_capabilities) values (new.id, '{}');
+    return null;
+end
+$$;
+create or replace trigger projects_make_lane after insert on devart.projects
+    for each row execute function devart_private.projects_make_lane();
 
 -- Sessions keep the lanes (pg_devart/src/pg/cached.rs). When one was last needed is none of their
 -- business.
@@ -9496,13 +11320,16 @@ create or replace trigger lanes_forget_cached
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.lanes enable always trigger lanes_forget_cached;
 
--- Its form without the argument's name, beside which calls would be ambiguous.
-drop function if exists devart_private.lane_of(text[]);
+-- Earlier signatures.
+drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(text[], text),
+    devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
+    devart_private.is_capability_of_an_agent(text[]);
 
 -- The lane of a canonical set of capabilities; made when it is the first of its kind. p_field: the
 -- argument that they come from. Errors: those of check_new_lane.
 create or replace function devart_private.lane_of(
-    p_capabilities text[], p_field text default 'required_capabilities'
+    p_capabilities text[], p_field text default 'required_capabilities',
+    p_project_id uuid default devart.current_project()
 )
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -9510,14 +11337,14 @@ declare
     v_lane_id int;
 begin
     select l.id into v_lane_id from devart_private.lanes l
-    where l.required_capabilities = p_capabilities;
+    where l.required_capabilities = p_capabilities and l.project_id = p_project_id;
     if not found then
-        perform devart_private.check_new_lane(p_capabilities, p_field);
-        insert into devart_private.lanes (required_capabilities, created_by, task_id)
-        values (p_capabilities, devart.my_id(), devart.my_task_id())
+        perform devart_private.check_new_lane(p_capabilities, p_field, p_project_id);
+        insert into devart_private.lanes (required_capabilities, created_by, task_id, project_id)
+        values (p_capabilities, devart.my_id(), devart.my_task_id(), p_project_id)
         on conflict do nothing;
         select l.id into v_lane_id from devart_private.lanes l
-        where l.required_capabilities = p_capabilities;
+        where l.required_capabilities = p_capabilities and l.project_id = p_project_id;
     end if;
     return v_lane_id;
 end
@@ -9529,8 +11356,10 @@ $$;
 -- rest is left to the agent. (Two who make one at the same moment can both be let through: the
 -- limit is there for thousands.)
 -- Errors: 22023 a capability is empty or longer than 100 characters, all of them take more than
--- 2,000 bytes, or the caller has made max_lanes_per_caller, or all callers max_lanes.
-create or replace function devart_private.check_new_lane(p_capabilities text[], p_field text)
+-- 2,000 bytes, or the caller has made max_lanes_per_caller, or the project has max_lanes.
+create or replace function devart_private.check_new_lane(
+    p_capabilities text[], p_field text, p_project_id uuid
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -9550,13 +11379,14 @@ begin
             or v_task_id is not null and (
                 count(l.task_id) >= v_most / 2
                 or count(*) filter (where l.task_id = v_task_id) >= v_most / 4)
-        from devart_private.lanes l where l.created_by = devart.my_id()) then
+        from devart_private.lanes l
+        where l.created_by = devart.my_id() and l.project_id = p_project_id) then
         perform devart_private.refuse_argument(
             p_field, 'would exceed your limit of distinct capability sets (the setting '
                 'max_lanes_per_caller)');
     end if;
-    if (select count(*) from devart_private.lanes) >= devart_private.setting_number('max_lanes')
-    then
+    if (select count(*) from devart_private.lanes l where l.project_id = p_project_id)
+       >= devart_private.setting_number('max_lanes') then
         perform devart_private.refuse_argument(
             p_field, 'would exceed the limit of distinct capability sets (the setting max_lanes)');
     end if;
@@ -9586,13 +11416,14 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     -- Past check_new_lane: its limits are for those who make tasks, and these are made. A refusal
     -- here would stop tidy_lanes for good, so that no lane was ever free again.
-    insert into devart_private.lanes (required_capabilities)
-    select distinct devart_private.canonical_capabilities(t.required_capabilities)
+    insert into devart_private.lanes (project_id, required_capabilities)
+    select distinct t.project_id, devart_private.canonical_capabilities(t.required_capabilities)
     from devart.tasks t where t.id = any (p_ids)
     on conflict do nothing;
     update devart.tasks t
     set lane_id = devart_private.lane_of(
-        devart_private.canonical_capabilities(t.required_capabilities))
+        devart_private.canonical_capabilities(t.required_capabilities),
+        p_project_id => t.project_id)
     where t.id = any (p_ids);
     perform devart_private.wake('tasks');
     if devart_private.task_messages_wanted() then
@@ -9618,21 +11449,23 @@ $$;
 
 -- Whether this is one capability, and an agent in service has it: heartbeats name the queues of
 -- lanes, so such a lane is there before its first task.
-create or replace function devart_private.is_capability_of_an_agent(p_capabilities text[])
+create or replace function devart_private.is_capability_of_an_agent(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select cardinality(p_capabilities) = 1 and exists (
+    select cardinality(p_lane.required_capabilities) = 1 and exists (
         select from devart.agents a
-        where a.status <> 'DEACTIVATED' and p_capabilities <@ a.capabilities)
+        where a.status <> 'DEACTIVATED' and a.project_id = p_lane.project_id
+          and p_lane.required_capabilities <@ a.capabilities)
 $$;
 
--- Whether an agent that was heard of lately could take what requires this.
-create or replace function devart_private.is_served(p_capabilities text[])
+-- Whether an agent that was heard of lately could take the lane's tasks.
+create or replace function devart_private.is_served(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.agents a
-        where a.status in ('IDLE', 'BUSY') and a.capabilities @> p_capabilities)
+        where a.status in ('IDLE', 'BUSY') and a.project_id = p_lane.project_id
+          and a.capabilities @> p_lane.required_capabilities)
 $$;
 
 -- Since when the oldest task of a lane waits: a probe of the index for each priority.
@@ -9657,23 +11490,24 @@ declare
 begin
     update devart_private.lanes l set starved_since = null
     where l.starved_since is not null
-      and (l.id <> all (p_waiting) or devart_private.is_served(l.required_capabilities));
+      and (l.id <> all (p_waiting) or devart_private.is_served(l));
     for v_lane in
         update devart_private.lanes l set starved_since = devart_private.oldest_waiting(l.id)
         where l.id = any (p_waiting) and l.starved_since is null
-          and not devart_private.is_served(l.required_capabilities)
+          and not devart_private.is_served(l)
           and devart_private.oldest_waiting(l.id) < now() - interval '10 minutes'
-        returning l.required_capabilities, l.starved_since, l.id
+        returning l.required_capabilities, l.starved_since, l.id, l.project_id
     loop
         perform devart_private.alert('tasks_starve', 'lane ' || v_lane.id, jsonb_build_object(
-            'capabilities', v_lane.required_capabilities, 'since', v_lane.starved_since));
+            'capabilities', v_lane.required_capabilities, 'since', v_lane.starved_since),
+            v_lane.project_id);
     end loop;
 end
 $$;
 
 -- Once a minute: notes which lanes are needed and which starve, mends tasks without one, and
--- deletes up to p_limit that nobody has needed for a day. The general lane (1) never goes; its
--- used_at tells when this ran last. Returns how many went.
+-- deletes up to p_limit that nobody has needed for a day. General lanes never go; the used_at of
+-- lane 1 tells when this ran last. Returns how many went.
 create or replace function devart_private.tidy_lanes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -9702,8 +11536,8 @@ begin
     delete from devart_private.lanes l
     where l.id in (
         select u.id from devart_private.lanes u
-        where u.id <> 1 and u.used_at < now() - interval '1 day'
-          and not devart_private.is_capability_of_an_agent(u.required_capabilities)
+        where u.required_capabilities <> '{}' and u.used_at < now() - interval '1 day'
+          and not devart_private.is_capability_of_an_agent(u)
         limit p_limit);
     get diagnostics v_count = row_count;
     return v_count;
@@ -9749,12 +11583,20 @@ set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_status devart.task_status;
-    v_sees_all boolean := devart_private.sees_all();
+    v_sees_all boolean := devart_private.sees_project(devart.current_project());
+    v_project_id uuid := (select t.project_id from devart.tasks t where t.id = new.task_id);
 begin
     -- Policies are asked only after this, and what is refused here would tell of the task.
     if not v_sees_all and coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
         raise exception 'you cannot depend on a task that you do not have access to'
             using errcode = '42501';
+    end if;
+    if v_project_id is null or not devart_private.in_project(v_project_id) then
+        if not v_sees_all then
+            raise exception 'you do not have access to this task' using errcode = '42501';
+        end if;
+        perform devart_private.refuse_argument(
+            'task_id', format('No task has the id %s.', new.task_id), '23503');
     end if;
     -- By id, as all who lock several. (What depends on others is younger, as a rule.)
     if new.task_id < new.depends_on then
@@ -9762,7 +11604,9 @@ begin
     end if;
     -- A task that an agent cannot see must look like one that does not exist.
     if v_sees_all or devart.is_my_task(new.depends_on) then
-        select t.status into v_status from devart.tasks t where t.id = new.depends_on for share;
+        select t.status into v_status from devart.tasks t
+        where t.id = new.depends_on and t.project_id is not distinct from v_project_id
+        for share;
     end if;
     if v_status is null then
         perform devart_private.refuse_argument(
@@ -10164,6 +12008,9 @@ begin;
 -- What people, operators and agents do with tasks. Creating runs as the caller, under the policies.
 -- (What workers do, claim to complete, is native: pg_devart/src/tasks.)
 
+-- Only the previous create_task needed it (0662_task_projects.sql).
+drop index if exists devart.tasks_previous_key_idx;
+
 -- Its form without timeout_seconds, beside which calls would be ambiguous.
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
@@ -10247,13 +12094,18 @@ begin
         )
         -- Names its index, so that tasks without a key are not looked for.
         on conflict (
-            coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key
+            coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
+            project_id
         ) where idempotency_key is not null do nothing
         returning t as task into v_created;
         if not found then
             v_is_known := true;
             select t.* into v_task from devart.tasks t
             where t.idempotency_key operator(pg_catalog.=) v_key
+              and t.project_id operator(pg_catalog.=) coalesce(
+                  (select p.project_id from devart.tasks p
+                   where p.id operator(pg_catalog.=) create_task.parent_task_id),
+                  (select devart.current_project()))
               and coalesce(t.created_by, '00000000-0000-0000-0000-000000000000')
                   operator(pg_catalog.=)
                   coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
@@ -10409,13 +12261,13 @@ begin
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
-        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds
+        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds
+        n.timeout_seconds, (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
@@ -10464,7 +12316,9 @@ declare
     v_task devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and devart_private.in_project(t.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', p_task_id), 'P0002');
@@ -10486,7 +12340,8 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.require_supervisor('tasks');
     -- What is cancelled with it is locked with it, by id.
-    perform devart_private.lock_with_dependents(array[delete_task.task_id], true);
+    perform devart_private.lock_with_dependents(
+        devart_private.tasks_in_project(array[delete_task.task_id]), true);
     perform devart_private.task_in_state(
         delete_task.task_id,
         '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,WAITING,DONE,SKIPPED,FAILED,CANCELLED}',
@@ -10510,7 +12365,8 @@ begin
     end if;
     perform devart_private.require_supervisor('tasks');
     -- What is cancelled with it is locked with it, by id.
-    perform devart_private.lock_with_dependents(array[cancel_task.task_id], false);
+    perform devart_private.lock_with_dependents(
+        devart_private.tasks_in_project(array[cancel_task.task_id]), false);
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
@@ -10526,7 +12382,7 @@ $$;
 -- Gives a failed or cancelled task another life, with all its retries; one that needs approval asks
 -- for it again.
 -- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run went
--- on without it, 42501.
+-- on without it, or its project is archived, 42501.
 create or replace function devart.retry_task(task_id uuid)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -10535,7 +12391,8 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    perform devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    v_task := devart_private.task_in_state(retry_task.task_id, '{FAILED,CANCELLED}', 'retried');
+    perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
     v_cancelled := devart_private.cancelled_dependency(retry_task.task_id);
     if v_cancelled is not null then
@@ -10611,15 +12468,17 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest
+        idempotency_key, request_digest, project_id
     )
     select
         o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
         o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
-        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest
-    from devart.tasks o where o.id = replay_task.task_id
-    on conflict (coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key)
-        where idempotency_key is not null do nothing
+        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
+        o.project_id
+    from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
+    on conflict (
+        coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
+    ) where idempotency_key is not null do nothing
     returning t.* into v_task;
     if not found then
         return devart_private.earlier_replay(
@@ -10645,6 +12504,10 @@ declare
 begin
     select t.* into v_task from devart.tasks t
     where t.idempotency_key = p_key
+      and t.project_id = coalesce(
+          (select o.project_id from devart.tasks o
+           where o.id = p_task_id and devart_private.in_project(o.project_id)),
+          (select devart.current_project()))
       and coalesce(t.created_by, '00000000-0000-0000-0000-000000000000')
           = coalesce(devart.my_id(), '00000000-0000-0000-0000-000000000000');
     if not found then
@@ -10701,7 +12564,8 @@ set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_merge
 set jit = off set max_parallel_workers_per_gather = 0 as $$
     select exists (
         select from devart.tasks t
-        join devart.agents a on a.capabilities @> t.required_capabilities
+        join devart.agents a
+            on a.project_id = t.project_id and a.capabilities @> t.required_capabilities
         where t.id = p_task_id and a.id <> p_agent_id and a.status <> all (p_but)
           and not exists (
               select from devart_private.declined_tasks d
@@ -10839,7 +12703,7 @@ begin
 end
 $$;
 
--- Everything with this short id, for users and service accounts with a role. kind: task, run,
+-- Everything in the project with this short id, for callers with a role. kind: task, run,
 -- approval, agent, service, sandbox or document. Errors: 22023 short_id.
 create or replace function devart.find_by_short_id(short_id text)
 returns table (kind text, id uuid) language plpgsql stable security definer rows 1
@@ -10847,27 +12711,31 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_column
 declare
     v_bytes bytea;
+    v_project_id uuid := devart.current_project();
 begin
     if short_id is null or short_id !~* '^[0-9a-f]{8}$' then
         perform devart_private.refuse_argument(
             'short_id', 'must be the last 8 hexadecimal characters of an id');
     end if;
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     v_bytes := decode(short_id, 'hex');
     return query
-    select 'task', unnest(devart_private.tasks_with_id(short_id))
+    select 'task', i from unnest(devart_private.tasks_with_id(short_id)) i
+    where (select t.project_id from devart.tasks t where t.id = i) = v_project_id
     union all
     select o.kind, o.id from (
-        select 'run' as kind, r.id from devart.workflow_runs r
-        union all select 'approval', a.id from devart.approvals a
-        union all select 'agent', a.id from devart.agents a
-        union all select 'service', s.id from devart.service_registry s
-        union all select 'sandbox', s.id from devart.agent_sandboxes s
-        union all select 'document', k.id from devart.knowledge_base k where k.chunk_of is null
+        select 'run' as kind, r.id, r.project_id from devart.workflow_runs r
+        union all select 'approval', a.id, a.project_id from devart.approvals a
+        union all select 'agent', a.id, a.project_id from devart.agents a
+        union all select 'service', s.id, v_project_id from devart.service_registry s
+            where devart_private.service_usable(s.id, v_project_id)
+        union all select 'sandbox', s.id, s.project_id from devart.agent_sandboxes s
+        union all select 'document', k.id, k.project_id from devart.knowledge_base k
+            where k.chunk_of is null
     ) o
-    where substr(uuid_send(o.id), 13) = v_bytes;
+    where substr(uuid_send(o.id), 13) = v_bytes and o.project_id = v_project_id;
 end
 $$;
 reset role;
@@ -10945,7 +12813,7 @@ set search_path = pg_catalog, pg_temp as $$
         p_whose, p_condition, devart_private.place_before(p_before), p_rows)
 $$;
 
--- The same of all tasks, or (p_whose) of those of some agent. Those in hand, which are few, have an
+-- The same of a project's or an agent's tasks (p_whose). Those in hand, which are few, have an
 -- index of their own: all of them are put in order.
 create or replace function devart_private.newest_tasks_of(
     p_whose text, p_status devart.task_status, p_priority devart.task_priority,
@@ -11041,7 +12909,8 @@ declare
         when p_agent_id is not null then devart_private.newest_tasks_for(
             p_agent_id, p_status, p_priority, p_trust, 'true', p_before, 251)
         when p_priority is not null then devart_private.newest_tasks_of(
-            'true', p_status, p_priority, p_trust, 'true', p_before, 251) end;
+            format('t.project_id = %L', devart.current_project()), p_status, p_priority, p_trust,
+            'true', p_before, 251) end;
     v_ids uuid[];
 begin
     if v_queries is not null then
@@ -11115,7 +12984,7 @@ drop function if exists
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
 -- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
--- a task's short or full id. Operators see all.
+-- a task's short or full id. Operators see all of the current project.
 -- since, until: the range in which the task was created, finished or charged, as event says.
 -- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
@@ -11138,7 +13007,13 @@ set jit = off as $$
 declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
+    v_project_id uuid := devart.current_project();
+    v_in_project text := format('t.project_id = %L', v_project_id);
+    -- An agent's tasks are all in its project.
+    v_needs_project boolean :=
+        coalesce(v_me, v_only_task) is null and not devart_private.has_one_project();
     v_filters text[] := array_remove(array[
+        case when v_needs_project then v_in_project end,
         't.status = ' || quote_literal(find_tasks.status),
         't.priority = ' || quote_literal(find_tasks.priority),
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
@@ -11154,7 +13029,7 @@ declare
     v_queries text[];
 begin
     perform devart_private.check_max_rows(find_tasks.max_rows);
-    if coalesce(v_me, v_only_task) is null and not devart_private.sees_all() then
+    if coalesce(v_me, v_only_task) is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
     -- No title has more characters: comparing each with a megabyte of them takes a minute.
@@ -11190,10 +13065,16 @@ begin
             end,
             find_tasks.before, find_tasks.max_rows);
     elsif find_tasks.workflow_run_id is null and find_tasks.flagged is not true
-        and num_nonnulls(
-            find_tasks.status, find_tasks.priority, find_tasks.trust, find_tasks.agent_id) > 0 then
+        and (num_nonnulls(
+                find_tasks.status, find_tasks.priority, find_tasks.trust, find_tasks.agent_id) > 0
+            -- Words or times can make each look read a whole status, too much in a large project.
+            or v_needs_project and (
+                num_nonnulls(find_tasks.q, find_tasks.since, find_tasks.until) = 0
+                or 10 * devart_private.expected_rows(
+                    'select from devart.tasks t where ' || v_in_project)
+                    < devart_private.expected_rows('select from devart.tasks'))) then
         v_queries := devart_private.newest_tasks_of(
-            coalesce('t.agent_id = ' || quote_literal(find_tasks.agent_id), 'true'),
+            coalesce('t.agent_id = ' || quote_literal(find_tasks.agent_id), v_in_project),
             find_tasks.status, find_tasks.priority, find_tasks.trust, v_condition,
             find_tasks.before, find_tasks.max_rows);
     else
@@ -11261,15 +13142,20 @@ begin;
 -- How many tasks there are in each status, for boards: counted as far as a board shows it, however
 -- many have ended.
 
+drop function if exists devart_private.count_up_to(devart.task_status, int);
+
 -- Of one status, p_most at most.
-create or replace function devart_private.count_up_to(p_status devart.task_status, p_most int)
+create or replace function devart_private.count_up_to(
+    p_project_id uuid, p_status devart.task_status, p_most int
+)
 returns bigint language plpgsql stable
 -- Planned for the status, which decides the index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 begin
     return (select count(*) from (
-        select from devart.tasks t where t.status = p_status limit p_most) f);
+        select from devart.tasks t
+        where t.status = p_status and t.project_id = p_project_id limit p_most) f);
 end
 $$;
 
@@ -11285,11 +13171,12 @@ returns table (status devart.task_status, tasks bigint, is_more boolean)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_is_filtered boolean := num_nonnulls(
         task_counts.priority, task_counts.agent_id, task_counts.workflow_run_id,
         task_counts.flagged, task_counts.trust) > 0;
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -11307,7 +13194,7 @@ begin
                     workflow_run_id => task_counts.workflow_run_id,
                     flagged => task_counts.flagged, trust => task_counts.trust,
                     max_rows => m.most))
-            else devart_private.count_up_to(s.status, m.most) end as tasks
+            else devart_private.count_up_to(v_project_id, s.status, m.most) end as tasks
         offset 0 -- Lest it is counted for each of its uses.
     ) c;
 end
@@ -11328,6 +13215,7 @@ returns bigint language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
 set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_paused uuid[] := array(select s.scope_id from devart.stops s where s.scope <> 'all');
     v_lanes int[];
     v_waiting bigint := 0;
@@ -11335,10 +13223,10 @@ begin
     if backlog.capabilities is null then
         perform devart_private.refuse_argument('capabilities', 'must not be null');
     end if;
-    if not exists (select from devart.stops s where s.scope = 'all') then
+    if not exists (select from devart_private.stops_in(v_project_id) s where s.scope = 'all') then
         v_lanes := array(
             select l.id from devart_private.lanes l
-            where l.required_capabilities <@ backlog.capabilities);
+            where l.project_id = v_project_id and l.required_capabilities <@ backlog.capabilities);
         -- The order selects the claim index, so that tasks of other lanes are not read.
         select count(*) into v_waiting
         from (
@@ -11352,7 +13240,8 @@ begin
     end if;
     return v_waiting + (
         select count(*) from devart.tasks t
-        where t.status = 'IN_PROGRESS' and t.required_capabilities <@ backlog.capabilities);
+        where t.status = 'IN_PROGRESS' and t.project_id = v_project_id
+          and t.required_capabilities <@ backlog.capabilities);
 end
 $$;
 reset role;
@@ -11480,7 +13369,9 @@ begin
         when 'pause' then perform devart.pause('task', p_task_id, p_reason);
         when 'resume' then perform devart.resume('task', p_task_id);
     end case;
-    return (select t.status from devart.tasks t where t.id = p_task_id);
+    return (
+        select t.status from devart.tasks t
+        where t.id = p_task_id and devart_private.in_project(t.project_id));
 end
 $$;
 
@@ -11494,6 +13385,8 @@ create or replace function devart.change_tasks(
 returns table (task_id uuid, status devart.task_status, problem text)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
 begin
     if not coalesce(
         change_tasks.action in ('cancel', 'retry', 'delete', 'pause', 'resume'), false) then
@@ -11507,14 +13400,14 @@ begin
     perform devart_private.require_supervisor(
         case when change_tasks.action in ('pause', 'resume') then 'stops' else 'tasks' end
             ::devart.area);
+    v_ids := devart_private.tasks_in_project(change_tasks.task_ids);
     -- In the order of all (ARCHITECTURE.md), since each stays locked.
     if change_tasks.action in ('cancel', 'retry', 'delete') then
-        perform devart_private.lock_with_dependents(
-            change_tasks.task_ids, change_tasks.action = 'delete');
-        perform devart_private.lock_runs_to_complete(change_tasks.task_ids);
+        perform devart_private.lock_with_dependents(v_ids, change_tasks.action = 'delete');
+        perform devart_private.lock_runs_to_complete(v_ids);
     end if;
     if change_tasks.action = 'delete' then
-        perform devart_private.keep_runs_ended(change_tasks.task_ids);
+        perform devart_private.keep_runs_ended(v_ids);
     end if;
     for task_id in select distinct u from unnest(change_tasks.task_ids) u order by u loop
         begin
@@ -11525,7 +13418,9 @@ begin
                 raise;
             end if;
             problem := devart_private.refusal_in_words(sqlstate, sqlerrm);
-            status := (select t.status from devart.tasks t where t.id = change_tasks.task_id);
+            status := (
+                select t.status from devart.tasks t
+                where t.id = change_tasks.task_id and t.id = any (v_ids));
         end;
         return next;
     end loop;
@@ -11579,7 +13474,7 @@ $$;
 
 -- Registers an agent. Returns its row and its first API key, which is shown this once.
 -- Errors: 23505 the name is taken, 23514 invalid name or capabilities, 22023 a capability is empty
--- or longer than 100 characters, or there are too many (check_new_lane), 42501.
+-- or longer than 100 characters, or there are too many (check_new_lane), 42501, 55000 archived.
 create or replace function devart.register_agent(
     name text, capabilities text[] default '{}', version text default null
 )
@@ -11590,6 +13485,7 @@ declare
 begin
     perform devart_private.lock_own_account();
     perform devart_private.require_giver_of_agent_keys();
+    perform devart_private.require_active_project(devart.current_project());
     insert into devart.agents as a (name, capabilities, version, created_by)
     values (register_agent.name,
             devart_private.canonical_capabilities(coalesce(register_agent.capabilities, '{}')),
@@ -11605,7 +13501,8 @@ create or replace function devart_private.agents_make_lanes()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.lane_of(array[c], 'capabilities') from unnest(new.capabilities) c;
+    perform devart_private.lane_of(array[c], 'capabilities', new.project_id)
+    from unnest(new.capabilities) c;
     return null;
 end
 $$;
@@ -11617,7 +13514,10 @@ create or replace function devart_private.require_agent(p_agent_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not exists (select from devart.agents a where a.id = p_agent_id) then
+    if not exists (
+        select from devart.agents a
+        where a.id = p_agent_id and devart_private.in_project(a.project_id)
+    ) then
         perform devart_private.refuse_argument(
             'agent_id', format('No agent has the id %s.', p_agent_id), 'P0002');
     end if;
@@ -11647,7 +13547,8 @@ begin
     perform devart_private.require_supervisor('agents');
     update devart_private.agent_api_keys k set revoked_at = now()
     where k.agent_id = revoke_agent_key.agent_id and k.key_id = revoke_agent_key.key_id
-      and k.revoked_at is null;
+      and k.revoked_at is null and devart_private.in_project(
+          (select a.project_id from devart.agents a where a.id = k.agent_id));
     if not found then
         perform devart_private.refuse_argument(
             'key_id', 'The agent has no active key with this id.', 'P0002');
@@ -11693,7 +13594,7 @@ begin
     returning a.* into v_agent;
     -- A lane of its own may be gone: nobody needed it.
     if set_agent_activation.active then
-        perform devart_private.lane_of(array[c], 'capabilities')
+        perform devart_private.lane_of(array[c], 'capabilities', v_agent.project_id)
         from unnest(v_agent.capabilities) c;
     elsif not set_agent_activation.active then
         perform devart_private.do_rows('take_tasks_back', array(
@@ -11777,7 +13678,7 @@ begin;
 -- Lists of agents by status, through an index (240_task_lists.sql says why by a function).
 
 -- Ids of the agents with this status that the caller may see, newest first: at most max_rows (1 to
--- 1000), of those before an id. An agent sees itself, operators see all.
+-- 1000), of those before an id. An agent sees itself, operators the current project's agents.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_agents(
     status devart.agent_status, before uuid default null, max_rows int default 50
@@ -11785,17 +13686,18 @@ create or replace function devart.find_agents(
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_me uuid := devart.my_agent_id();
     v_before bytea := devart_private.place_before(find_agents.before);
 begin
     perform devart_private.check_max_rows(find_agents.max_rows);
-    if v_me is null and not devart_private.sees_all() then
+    if v_me is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
     select a.id from devart.agents a
     where a.status = find_agents.status and (v_me is null or a.id = v_me)
-      and uuid_send(a.id) < v_before
+      and a.project_id = v_project_id and uuid_send(a.id) < v_before
     order by uuid_send(a.id) desc limit find_agents.max_rows;
 end
 $$;
@@ -11813,7 +13715,7 @@ create or replace function devart.agent_keys(agent_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return null;
     end if;
     return (
@@ -11825,7 +13727,8 @@ begin
             '[]')
         from devart_private.agent_api_keys k
         where k.agent_id = agent_keys.agent_id and k.revoked_at is null
-          and coalesce(k.expires_at > now(), true));
+          and coalesce(k.expires_at > now(), true) and devart_private.in_project(
+              (select a.project_id from devart.agents a where a.id = k.agent_id)));
 end
 $$;
 
@@ -11899,11 +13802,12 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_today date := (now() at time zone 'UTC')::date;
 begin
     if cardinality(agent_activity.agent_ids) > 1000 then
         perform devart_private.refuse_argument('agent_ids', 'must contain at most 1000 ids');
-    elsif not devart_private.sees_all() then
+    elsif not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -11919,7 +13823,7 @@ begin
     left join spent s on s.agent_id = a.id
     left join running r on r.agent_id = a.id
     cross join lateral devart_private.work_of_agent(a.id, agent_activity.since) w
-    where a.id = any (agent_activity.agent_ids)
+    where a.id = any (agent_activity.agent_ids) and a.project_id = v_project_id
     order by a.id desc;
 end
 $$;
@@ -12014,6 +13918,41 @@ begin;
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
 -- (docs/design/stops.md).
 
+-- Only the previous put_stop needed it (0664_project_stops.sql).
+drop index if exists devart.stops_scope_idx;
+drop function if exists devart_private.put_stop(devart.stop_scope, uuid, text),
+    devart_private.check_stoppable(devart.stop_scope, uuid);
+
+-- The stops that apply to a project: its own and the installation's. Without a search_path, so that
+-- Postgres inlines it.
+create or replace function devart_private.stops_in(p_project_id uuid)
+returns setof devart.stops language sql stable as $$
+    select s.* from devart.stops s
+    where s.project_id is null or s.project_id operator(pg_catalog.=) p_project_id
+$$;
+
+-- Whether a caller who may stop work may do so for all projects.
+create or replace function devart_private.may_stop_installation()
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return not devart_private.is_api_caller() or devart_private.has_one_project()
+        or devart.may_administer('stops');
+end
+$$;
+
+-- The project that the caller's emergency stop applies to, or null for all projects.
+create or replace function devart_private.project_to_stop()
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.may_stop_installation() then
+        return nullif(devart.current_project(), devart.default_project());
+    end if;
+    return devart.current_project();
+end
+$$;
+
 -- Whoever changes stops by hand waits as the functions below do.
 create or replace function devart_private.stops_before_change()
 returns trigger language plpgsql security definer
@@ -12081,7 +14020,9 @@ begin
                 order by a.scope, a.task_id),
             '[]')
         from (
-            select s.scope, s.reason, null::uuid as task_id from devart.stops s
+            select s.scope, s.reason, null::uuid as task_id
+            from devart_private.stops_in(
+                (select o.project_id from devart.agents o where o.id = p_agent_id)) s
             where s.scope = 'all' or s.scope = 'agent' and s.scope_id = p_agent_id
                 or s.scope = 'service' and exists (
                     select from devart.holds h
@@ -12109,24 +14050,36 @@ begin
 end
 $$;
 
--- Refuses an id that names nothing that could be paused. Errors: P0002, 22023.
-create or replace function devart_private.check_stoppable(p_scope devart.stop_scope, p_id uuid)
-returns void language plpgsql stable
+-- The project that a pause belongs to, or null for a shared service. Errors: P0002, 22023, 42501.
+create or replace function devart_private.project_to_pause(p_scope devart.stop_scope, p_id uuid)
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := case p_scope
+        when 'agent' then (select a.project_id from devart.agents a where a.id = p_id)
+        when 'service' then (select s.project_id from devart.service_registry s where s.id = p_id)
+        when 'run' then coalesce(
+            (select r.project_id from devart.workflow_runs r where r.id = p_id),
+            (select t.project_id from devart.tasks t where t.workflow_run_id = p_id limit 1))
+        when 'task' then (select t.project_id from devart.tasks t where t.id = p_id) end;
 begin
     if p_id is null then
         perform devart_private.refuse_argument('id', 'must be given');
     end if;
-    if not (case p_scope
-        when 'agent' then exists (select from devart.agents a where a.id = p_id)
-        when 'service' then exists (select from devart.service_registry s where s.id = p_id)
-        when 'run' then exists (select from devart.workflow_runs r where r.id = p_id)
-            or exists (select from devart.tasks t where t.workflow_run_id = p_id)
-        when 'task' then exists (select from devart.tasks t where t.id = p_id)
-    end) then
+    if p_scope = 'service'
+       and exists (select from devart.service_registry s where s.id = p_id and s.shared) then
+        if devart_private.may_stop_installation() then
+            return null;
+        elsif devart_private.service_usable(p_id, devart.current_project()) then
+            perform devart_private.refuse_writing('admins of the installation', 'stops');
+        end if;
+        v_project_id := null;
+    end if;
+    if v_project_id is null or not devart_private.in_project(v_project_id) then
         perform devart_private.refuse_argument(
             'id', format('No %s has the id %s.', p_scope, p_id), 'P0002');
     end if;
+    return v_project_id;
 end
 $$;
 
@@ -12144,24 +14097,32 @@ $$;
 
 -- Tells people that something was stopped or resumed.
 create or replace function devart_private.alert_stop(p_kind text, p_stop devart.stops)
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.alert(p_kind, 'stop', jsonb_build_object(
+begin
+    perform devart_private.alert(p_kind, 'stop', jsonb_build_object(
         'scope', p_stop.scope, 'scope_id', p_stop.scope_id, 'reason', p_stop.reason,
         'actor', devart_private.actor(),
         'name', case p_stop.scope
+            when 'all' then (select p.name from devart.projects p where p.id = p_stop.project_id)
             when 'agent' then (select a.name from devart.agents a where a.id = p_stop.scope_id)
             when 'service' then
                 (select s.name from devart.service_registry s where s.id = p_stop.scope_id)
             when 'task' then
                 (select left(t.title, 200) from devart.tasks t where t.id = p_stop.scope_id)
-        end))
+        end), a.id)
+    from devart.projects a
+    where a.id = coalesce(p_stop.project_id, devart.default_project())
+       -- The installation's stop is announced in every project that it holds up.
+       or p_stop.project_id is null and a.archived_at is null
+          and (p_stop.scope = 'all' or devart_private.service_usable(p_stop.scope_id, a.id));
+end
 $$;
 
 -- Puts a stop in force; for one that is in force already only its reason changes, if one is given,
 -- and who gave that: timeouts leave out all the time since it began.
 create or replace function devart_private.put_stop(
-    p_scope devart.stop_scope, p_id uuid, p_reason text
+    p_scope devart.stop_scope, p_id uuid, p_project_id uuid, p_reason text
 )
 returns devart.stops language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -12172,23 +14133,26 @@ begin
     lock table devart.stops in exclusive mode;
     update devart.stops s
     set reason = p_reason, stopped_by = devart_private.actor()
-    where s.scope = p_scope and s.scope_id is not distinct from p_id
+    where s.scope = p_scope
+      and coalesce(s.scope_id, s.project_id) is not distinct from coalesce(p_id, p_project_id)
       and p_reason is not null and s.reason is distinct from p_reason;
-    insert into devart.stops (scope, scope_id, reason, stopped_by)
-    values (p_scope, p_id, p_reason, devart_private.actor())
-    on conflict (scope, coalesce(scope_id, '00000000-0000-0000-0000-000000000000')) do nothing
+    insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
+    values (p_scope, p_id, p_project_id, p_reason, devart_private.actor())
+    on conflict do nothing
     returning * into v_stop;
     if found then
         perform devart_private.alert_stop('stopped', v_stop);
         return v_stop;
     end if;
     select s.* into v_stop from devart.stops s
-    where s.scope = p_scope and s.scope_id is not distinct from p_id;
+    where s.scope = p_scope
+      and coalesce(s.scope_id, s.project_id) is not distinct from coalesce(p_id, p_project_id);
     return v_stop;
 end
 $$;
 
--- Ends a stop. Whether there was one.
+-- Ends a stop. Whether there was one. p_id: what is paused, the stopped project, or null for the
+-- stop of all projects. Errors: 42501.
 create or replace function devart_private.end_stop(p_scope devart.stop_scope, p_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -12197,13 +14161,17 @@ declare
 begin
     lock table devart.stops in exclusive mode;
     delete from devart.stops s
-    where s.scope = p_scope and s.scope_id is not distinct from p_id
+    where s.scope = p_scope and coalesce(s.scope_id, s.project_id) is not distinct from p_id
+      and (s.project_id is null or devart_private.in_project(s.project_id))
     returning s.* into v_stop;
     if not found then
         return false;
+    elsif v_stop.project_id is null and not devart_private.may_stop_installation() then
+        perform devart_private.refuse_writing('admins of the installation', 'stops');
     end if;
-    insert into devart_private.past_stops (id, during)
-    select v_stop.id, tstzrange(least(v_stop.stopped_at, now()), now()) where p_scope = 'all';
+    insert into devart_private.past_stops (id, during, project_id)
+    select v_stop.id, tstzrange(least(v_stop.stopped_at, now()), now()), v_stop.project_id
+    where p_scope = 'all';
     perform devart_private.alert_stop('resumed', v_stop);
     perform devart_private.wake('tasks');
     return true;
@@ -12213,6 +14181,7 @@ $$;
 -- Stops everything: from the commit on nothing is claimed, started, reserved, extended or
 -- dispatched. What was dispatched may settle, what was spent is charged, what is in hand may
 -- complete. Agents are told with their next heartbeat. Repeated: a new reason. For supervisors.
+-- It applies to the current project or to all (project_to_stop).
 -- Errors: 22023 reason is missing, empty or longer than 1,000 characters, 42501.
 create or replace function devart.emergency_stop(reason text)
 returns devart.stops language plpgsql security definer
@@ -12222,7 +14191,8 @@ begin
     if emergency_stop.reason is null then
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
-    return devart_private.put_stop('all', null, emergency_stop.reason);
+    return devart_private.put_stop(
+        'all', null, devart_private.project_to_stop(), emergency_stop.reason);
 end
 $$;
 
@@ -12233,7 +14203,15 @@ returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor('stops');
-    return devart_private.end_stop('all', null);
+    if devart_private.end_stop('all', devart_private.project_to_stop()) then
+        return true;
+    elsif exists (select from devart.stops s where s.scope = 'all' and s.project_id is null) then
+        raise exception 'All projects are stopped. An admin of the installation can resume them '
+            'from the project "default".'
+            using errcode = '42501', detail = '{"field": "all_projects"}';
+    end if;
+    -- An admin in "default", which one of its supervisors may have stopped.
+    return devart_private.end_stop('all', devart.current_project());
 end
 $$;
 
@@ -12248,8 +14226,8 @@ declare
 begin
     perform devart_private.require_supervisor('stops');
     v_scope := devart_private.stop_scope_of(pause.kind);
-    perform devart_private.check_stoppable(v_scope, pause.id);
-    return devart_private.put_stop(v_scope, pause.id, pause.reason);
+    return devart_private.put_stop(
+        v_scope, pause.id, devart_private.project_to_pause(v_scope, pause.id), pause.reason);
 end
 $$;
 
@@ -12391,10 +14369,12 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_agent_id uuid;
+    v_project_id uuid;
 begin
     perform devart_private.lock_lease(p_task_id, p_lease_token);
     perform devart_private.refuse_running_step(p_task_id);
-    select t.agent_id into v_agent_id from devart.tasks t where t.id = p_task_id;
+    select t.agent_id, t.project_id into v_agent_id, v_project_id
+    from devart.tasks t where t.id = p_task_id;
     if not devart_private.may_leave_another(v_agent_id) then
         perform devart_private.refuse_argument(
             'lease_token',
@@ -12405,10 +14385,10 @@ begin
     -- Before the status: it is refused without anything to wait for.
     insert into devart.task_waits (
         task_id, kind, step_key, expires_at, otherwise, event_name, event_key, approval_id,
-        agent_id
+        agent_id, project_id
     ) values (
         p_task_id, p_kind, p_step_key, p_expires_at, p_otherwise, p_event_name, p_event_key,
-        p_approval_id, v_agent_id
+        p_approval_id, v_agent_id, v_project_id
     );
     update devart.tasks t
     set status = case p_kind when 'approval' then 'AWAITING_APPROVAL' else 'WAITING' end
@@ -12657,7 +14637,9 @@ begin
     if v_outcome is not null then
         return v_outcome;
     end if;
-    insert into devart.events as e (name, key) values (await_event.name, await_event.key)
+    insert into devart.events as e (project_id, name, key)
+    select t.project_id, await_event.name, await_event.key
+    from devart.tasks t where t.id = await_event.task_id
     on conflict on constraint events_pkey do update set touched_at = excluded.touched_at
     returning e.* into v_event;
     if v_event.at is null then
@@ -12753,11 +14735,13 @@ begin
     for v_task_id in
         select w.task_id from devart.task_waits w
         where w.kind = 'event' and w.event_name = v_event.name and w.event_key = v_event.key
+          and w.project_id = v_event.project_id
         order by w.task_id
     loop
         if clock_timestamp() > v_until then
             update devart.events e set is_waking = true
-            where e.name = v_event.name and e.key = v_event.key;
+            where e.name = v_event.name and e.key = v_event.key
+              and e.project_id = v_event.project_id;
             exit;
         end if;
         if devart_private.wake_task(v_task_id, devart_private.event_outcome(v_event)) then
@@ -12996,7 +14980,8 @@ begin
     for v_wait in
         select w.task_id, e as event
         from devart.task_waits w
-        join devart.events e on e.name = w.event_name and e.key = w.event_key
+        join devart.events e
+            on e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
         where w.task_id = any (p_ids) and w.kind = 'event' and e.at is not null
         order by w.task_id
     loop
@@ -13020,17 +15005,19 @@ begin
         return 0;
     end if;
     update devart.events e set is_waking = false
-    where (e.name, e.key) in (
-        select o.name, o.key from devart.events o
+    where (e.name, e.key, e.project_id) in (
+        select o.name, o.key, o.project_id from devart.events o
         where o.is_waking and not exists (
             select from devart.task_waits w
-            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key)
+            where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
+              and w.project_id = o.project_id)
         for no key update skip locked);
     return devart_private.do_rows('wake_for_events', array(
         select t.id
         from devart.events e
         join devart.task_waits w
             on w.kind = 'event' and w.event_name = e.name and w.event_key = e.key
+            and w.project_id = e.project_id
         join devart.tasks t on t.id = w.task_id
         where e.is_waking
           and w.task_id <> all ((select devart_private.put_off('wake_for_events'))::uuid[])
@@ -13063,7 +15050,8 @@ begin
           -- Its event came in time (go_on_with_events).
           and not exists (
               select from devart.events e
-              where e.name = w.event_name and e.key = w.event_key and e.is_waking)
+              where e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
+                and e.is_waking)
         order by w.expires_at limit p_limit
         for no key update of t skip locked));
 end
@@ -13078,12 +15066,13 @@ declare
     v_count int;
 begin
     delete from devart.events e
-    where (e.name, e.key) in (
-        select o.name, o.key from devart.events o
+    where (e.name, e.key, e.project_id) in (
+        select o.name, o.key, o.project_id from devart.events o
         where o.touched_at < now() - interval '30 days'
           and not exists (
               select from devart.task_waits w
-              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key)
+              where w.kind = 'event' and w.event_name = o.name and w.event_key = o.key
+                and w.project_id = o.project_id)
         order by o.touched_at limit p_limit
         for update skip locked);
     get diagnostics v_count = row_count;
@@ -13162,15 +15151,6 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     from btrim(p_error, e' \r\n') e (error)
 $$;
 
--- Whether the caller may read the task.
-create or replace function devart_private.may_see_task(p_task_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.sees_all() or devart.is_my_task(p_task_id);
-end
-$$;
-
 create or replace function devart_private.minute(p_at timestamptz)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -13229,7 +15209,8 @@ set search_path = pg_catalog, pg_temp as $$
     select a.id, a.name::text, a.status,
            exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
     from devart.agents a
-    where a.status in ('IDLE', 'BUSY') and a.capabilities @> p_task.required_capabilities
+    where a.status in ('IDLE', 'BUSY') and a.project_id = p_task.project_id
+      and a.capabilities @> p_task.required_capabilities
 $$;
 
 -- When this agent is offered the task again that it gave back (238_declined_tasks.sql); null if it
@@ -13251,7 +15232,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(jsonb_build_object('id', a.id, 'name', a.name)), '[]')
     from (
         select a.id, a.name from devart_private.able_agents(p_task) a
-        where not a.is_paused and (devart_private.sees_all() or a.id = devart.my_agent_id())
+        where not a.is_paused
+          and (devart_private.sees_project(p_task.project_id) or a.id = devart.my_agent_id())
           and devart_private.offered_again_at(p_task.id, a.id) is null and a.id <> all (p_at_limit)
         order by a.status, a.name limit 10
     ) a
@@ -13267,7 +15249,7 @@ set search_path = pg_catalog, pg_temp as $$
         select l.*, row_number() over (order by l.tasks desc, l.name) as place
         from devart_private.agents_at_limit() l join devart.agents a on a.id = l.id
         where (a.status in ('IDLE', 'BUSY') or a.last_heartbeat_at is null)
-          and a.capabilities @> p_task.required_capabilities
+          and a.project_id = p_task.project_id and a.capabilities @> p_task.required_capabilities
           and not exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)
           and devart_private.offered_again_at(p_task.id, a.id) is null
     )
@@ -13275,14 +15257,14 @@ set search_path = pg_catalog, pg_temp as $$
         'since', p_task.ready_at,
         'movers', devart_private.movers('agent', coalesce(
             jsonb_agg(jsonb_build_object('id', h.id, 'name', h.name) order by h.place) filter (
-                where case when devart_private.sees_all() then h.place <= 10
+                where case when devart_private.sees_project(p_task.project_id) then h.place <= 10
                            else h.id = devart.my_agent_id() end),
             '[]')),
         'why', format(
             'Queued, but every agent that could claim it is at the limit of running tasks%s. '
             'An admin can raise the limit in the console''s Settings, or with: '
             'devart settings set max_tasks_in_hand NUMBER',
-            case when devart_private.sees_all() then format(
+            case when devart_private.sees_project(p_task.project_id) then format(
                 ' (%s per agent): %s%s', min(h.max_tasks),
                 string_agg(format('%s has %s', h.name, h.tasks), ', ' order by h.place)
                     filter (where h.place <= 3),
@@ -13498,14 +15480,7 @@ declare
     v_stops jsonb;
     v_why jsonb;
 begin
-    if not devart_private.may_see_task(why.task_id) then
-        raise exception 'you do not have access to this task' using errcode = '42501';
-    end if;
-    select t.* into v_task from devart.tasks t where t.id = why.task_id;
-    if not found then
-        perform devart_private.refuse_argument(
-            'task_id', format('No task has the id %s.', why.task_id), 'P0002');
-    end if;
+    v_task := devart_private.visible_task(why.task_id);
     v_why := case v_task.status
         when 'TODO' then devart_private.why_todo(v_task)
         when 'BLOCKED' then devart_private.why_blocked(v_task)
@@ -13543,7 +15518,7 @@ begin
         select coalesce(jsonb_agg(
             jsonb_build_object('scope', s.scope, 'reason', s.reason) order by s.scope), '[]')
         from devart_private.line_of_work(null, p_task.id) l
-        join devart.stops s
+        join devart_private.stops_in(p_task.project_id) s
             on s.scope = 'all'
             or s.scope = 'agent' and s.scope_id = p_task.agent_id
             or s.scope = 'service' and s.scope_id = p_task.service_id
@@ -13565,13 +15540,14 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- For lists: whom or what a task waits for that is AWAITING_APPROVAL or WAITING, in a word: people,
--- money, event, time or children. Null for who may not see the task.
+-- money, event, time or children. Null for an agent that may not see the task.
 create or replace function devart.waits_for(task_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.may_see_task(waits_for.task_id) then
-        return null;
+        -- A task that the same statement created is not visible yet, and can only await approval.
+        return case when devart_private.sees_project(devart.current_project()) then 'people' end;
     elsif exists (
         select from devart_private.budget_waits w where w.task_id = waits_for.task_id
     ) then
@@ -13669,19 +15645,26 @@ begin
 end
 $$;
 
--- The view's rows. For whoever may read all tasks; others get none.
+-- The view's rows. Operators get those of all projects, and callers with a role those of theirs.
 create or replace function devart.stuck_tasks()
 returns table (task_id uuid, since timestamptz, problem text)
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
-    select o.task_id, o.since, o.problem from devart_private.overdue_tasks() o
-    union all
-    select m.task_id, m.since, m.problem from devart_private.tasks_without_mover() m;
+    select s.task_id, s.since, s.problem
+    from (
+        select o.* from devart_private.overdue_tasks() o
+        union all
+        select m.* from devart_private.tasks_without_mover() m
+    ) s
+    where not devart_private.is_api_caller()
+       or (select t.project_id from devart.tasks t where t.id = s.task_id) = v_project_id;
 end
 $$;
 
@@ -13819,6 +15802,15 @@ begin
     if v_next is null then
         return new;
     end if;
+    if v_next <> new.id and not exists (
+        select from devart.service_registry s
+        where s.id = v_next
+          and (devart_private.serves(s, new.project_id) or s.shared and new.shared)
+    ) then
+        -- As the foreign key would, which does not tell projects apart.
+        raise exception 'No service has the id %.', v_next using errcode = '23503',
+            table = 'service_registry', constraint = 'service_registry_substitute_service_id_fkey';
+    end if;
     perform devart_private.take_lock(hashtext('devart substitutes'));
     -- Locked: who sees the services as they were before another writer fails with 40001.
     perform s.id from devart.service_registry s
@@ -13862,6 +15854,253 @@ $$;
 create or replace trigger service_registry_round_floor
     before insert or update of estimate_floor_usd on devart.service_registry
     for each row execute function devart_private.service_registry_round_floor();
+reset role;
+commit;
+
+-- ---- sql/idempotent/302_shared_services.sql ----
+
+begin;
+-- Which projects can use a service, and who manages it. A service belongs to one project. A shared
+-- one belongs to the installation, and its row is in the project "default".
+
+-- Whether the caller may read what all projects together have spent.
+create or replace function devart.reads_shared_costs()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart.reads_all_costs() or devart_private.has_one_project();
+end
+$$;
+
+-- Without a search_path of its own, so that Postgres inlines it into each charge.
+create or replace function devart_private.serves(
+    p_service devart.service_registry, p_project_id uuid
+)
+returns boolean language sql immutable parallel safe as $$
+    select case when p_service.shared
+        then p_service.shared_with is null or p_project_id = any (p_service.shared_with)
+        else p_service.project_id = p_project_id end
+$$;
+
+create or replace function devart_private.service_usable(p_service_id uuid, p_project_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.service_registry s
+        where s.id = p_service_id and devart_private.serves(s, p_project_id));
+end
+$$;
+
+-- Refuses a change that only admins of the installation may make. The API passes this message on.
+-- Errors: 42501.
+create or replace function devart_private.refuse_installation_limit(p_action text)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(
+        'scope', format('Only an admin of the installation can %s.', p_action), '42501');
+end
+$$;
+
+-- Call it after checking the caller's role, which suffices while there is only one project.
+-- Errors: P0002 no such service in the caller's project, 42501 it is shared.
+create or replace function devart_private.require_service_manager(p_service_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_shared boolean;
+begin
+    select s.shared into v_shared from devart.service_registry s
+    where s.id = p_service_id and (
+        not devart_private.is_api_caller() or devart_private.serves(s, devart.current_project())
+        or s.shared and devart.installation_role() = 'admin');
+    if not found then
+        perform devart_private.refuse_argument(
+            'service_id', format('No service has the id %s.', p_service_id), 'P0002');
+    elsif v_shared and not devart_private.has_one_project() and devart_private.is_api_caller()
+          and devart.installation_role() is distinct from 'admin' then
+        perform devart_private.refuse_installation_limit('change a shared service');
+    end if;
+end
+$$;
+
+-- The id of the shared service with this name, which is created or shared if necessary.
+-- Errors: 23505 the name belongs to a project other than "default".
+create or replace function devart_private.shared_service(
+    p_name text, p_description text default null
+)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    insert into devart.service_registry (name, description, project_id, shared)
+    values (p_name, p_description, devart.default_project(), true)
+    on conflict (name) do nothing;
+    select s.id into v_id from devart.service_registry s
+    where s.name = p_name and s.project_id = devart.default_project();
+    if not found then
+        perform devart_private.refuse_argument('name', format(
+            'A project has its own service named "%s". Rename that service first.', p_name),
+            '23505');
+    end if;
+    update devart.service_registry s set shared = true where s.id = v_id and not s.shared;
+    return v_id;
+end
+$$;
+
+-- Shares a service with the named projects, or with all if projects is null.
+-- Errors: P0002, 22023, 42501, 55000 the service is not in the project "default".
+create or replace function devart.share_service(
+    service_id uuid, shared boolean default true, projects text[] default null
+)
+returns devart.service_registry language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_service devart.service_registry;
+    v_unknown text;
+begin
+    perform devart_private.require_installation_admin('money');
+    if shared is null then
+        perform devart_private.refuse_argument('shared', 'must be true or false');
+    elsif not shared and projects is not null then
+        perform devart_private.refuse_argument('projects', 'applies only to a shared service');
+    end if;
+    select n into v_unknown from unnest(projects) n
+    where not exists (select from devart.projects p where p.name = n);
+    if found then
+        perform devart_private.refuse_argument(
+            'projects', format('No project is named "%s".', left(v_unknown, 40)));
+    end if;
+    v_service := devart_private.service_to_change(service_id);
+    if v_service.project_id <> devart.default_project() then
+        perform devart_private.refuse_argument(
+            'service_id', 'Only a service of the project "default" can be shared.', '55000');
+    elsif not shared and exists (
+        select from devart.charges c
+        where c.service_id = service_id and c.project_id <> devart.default_project()
+    ) then
+        -- Its row would show their spending to the members of "default".
+        shared := true;
+        projects := '{default}';
+    end if;
+    update devart.service_registry s
+    set shared = shared, shared_with = case when projects is not null then array(
+        select p.id from devart.projects p where p.name = any (projects) order by p.id) end
+    where s.id = service_id
+    returning s.* into v_service;
+    return v_service;
+end
+$$;
+
+create or replace trigger service_registry_sharing_audit after update of shared, shared_with
+    on devart.service_registry
+    for each row execute function devart_private.audit();
+reset role;
+commit;
+
+-- ---- sql/idempotent/305_service_status.sql ----
+
+begin;
+-- Services as a project sees them. The row of a shared service holds the spending of all projects,
+-- so policies hide it from members, who read a copy with their own project's spending.
+
+create or replace function devart_private.as_seen_by_project(p_service devart.service_registry)
+returns devart.service_registry language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid;
+    v_summed_up_to uuid;
+begin
+    if not p_service.shared or devart.reads_shared_costs() then
+        return p_service;
+    end if;
+    v_project_id := devart.current_project();
+    v_summed_up_to := devart_private.summed_up_to();
+    select coalesce(sum(u.usd), 0) into p_service.spent_usd
+    from (
+        select w.spent_usd from devart_private.project_windows w
+        where w.window_id = p_service.window_id and w.project_id = v_project_id
+        union all
+        select c.amount_usd from devart.charges c
+        where c.id > v_summed_up_to and c.window_id = p_service.window_id
+          and c.project_id = v_project_id and c.kind in ('settle', 'overage', 'adjustment')
+    ) u (usd);
+    select coalesce(sum(h.amount_usd), 0) into p_service.held_usd from devart.holds h
+    where h.service_id = p_service.id and h.status = 'HELD' and h.window_id = p_service.window_id
+      and h.project_id = v_project_id;
+    p_service.budget_usd := null;
+    p_service.raised_usd := 0;
+    p_service.alerted_percent := 0;
+    p_service.next_alert_usd := null;
+    p_service.shared_with := null;
+    if not devart_private.service_usable(p_service.substitute_service_id, v_project_id) then
+        p_service.substitute_service_id := null;
+    end if;
+    return p_service;
+end
+$$;
+
+-- The services that the current project can use, for definer functions.
+create or replace function devart_private.project_services()
+returns setof devart.service_registry language plpgsql stable rows 20
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+begin
+    return query
+    select v.* from devart.service_registry s, devart_private.as_seen_by_project(s) v
+    where devart_private.serves(s, v_project_id);
+end
+$$;
+
+-- The shared services whose rows the policies hide from the caller.
+create or replace function devart.shared_services()
+returns setof devart.service_registry language plpgsql stable security definer rows 10
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_member boolean;
+begin
+    if devart.reads_shared_costs() then
+        return;
+    end if;
+    v_is_member := devart.get_my_role() is not null;
+    if v_is_member or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null then
+        return query
+        select s.* from devart_private.project_services() s
+        where s.shared and (v_is_member or s.status <> 'DISABLED');
+    end if;
+end
+$$;
+
+-- The columns are listed because Grafana may not read the others.
+create or replace view devart.service_status with (security_invoker = true) as
+with services as not materialized (
+    select id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
+           substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
+           window_end, deferred_until, project_id, shared
+    from devart.service_registry
+    union all
+    select id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
+           substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
+           window_end, deferred_until, project_id, shared
+    from devart.shared_services()
+)
+select
+    s.id, s.name, s.description, s.status, s.budget_usd, s.period, s.time_zone, s.spent_usd,
+    s.held_usd,
+    case when s.budget_usd is not null
+        then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end as remaining_usd,
+    round(100 * s.spent_usd / nullif(s.budget_usd, 0), 1) as used_percent,
+    s.substitute_service_id,
+    (select u.name from services u where u.id = s.substitute_service_id limit 1) as substitute_name,
+    s.alert_thresholds, s.hard_limit,
+    s.created_at, s.window_start, nullif(s.window_end, 'infinity') as window_end,
+    case when s.deferred_until > now() then s.deferred_until end as deferred_until,
+    s.project_id, s.shared
+from services s;
 reset role;
 commit;
 
@@ -13946,12 +16185,21 @@ returns devart_private.money_limit language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return row(
-        p_budget.id, p_budget.scope, p_budget.scope_id, p_budget.budget_usd, p_budget.period,
+        p_budget.id, p_budget.scope, coalesce(p_budget.user_id, p_budget.scope_id),
+        p_budget.budget_usd, p_budget.period,
         p_budget.time_zone, p_budget.hard_limit, p_budget.alert_thresholds, p_budget.window_id,
         p_budget.window_start, p_budget.window_end, p_budget.spent_usd, p_budget.held_usd,
         p_budget.alerted_percent, p_budget.next_alert_usd, null, null, null
     )::devart_private.money_limit;
 end
+$$;
+
+create or replace function devart_private.project_of_limit(p_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select s.project_id from devart.service_registry s where s.id = p_id
+    union all
+    select b.project_id from devart.budgets b where b.id = p_id
 $$;
 
 -- Writes the open window of a limit, and the status that follows from it. The row is locked.
@@ -14033,9 +16281,14 @@ set search_path = pg_catalog, pg_temp as $$
                 'substitute_service_id', p_limit.substitute_service_id,
                 'substitute', (select s.name from devart.service_registry s
                                where s.id = p_limit.substitute_service_id),
-                'agent', (select a.name from devart.agents a where a.id = p_agent_id))
-            else jsonb_build_object('budget_id', p_limit.id)
-        end)
+                'agent', (select a.name from devart.agents a
+                          where a.id = p_agent_id and a.project_id = p.id))
+            else jsonb_strip_nulls(jsonb_build_object('budget_id', p_limit.id, 'name', coalesce(
+                (select n.name from devart.projects n where n.id = p_limit.scope_id),
+                (select k.name from devart.gateway_keys k where k.id = p_limit.scope_id))))
+        end,
+        p.id)
+    from devart_private.project_of_limit(p_limit.id) p (id)
 $$;
 
 drop function if exists devart_private.limit_reached(devart_private.money_limit);
@@ -14117,10 +16370,11 @@ set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.granted_raises r
     where r.window_id = p_limit.window_id and r.voided_at is not null;
     insert into devart.budget_windows (
-        id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end
+        id, scope, scope_id, budget_usd, spent_usd, held_usd, window_start, window_end, project_id
     ) values (
         p_limit.window_id, p_limit.scope, p_limit.id, p_limit.budget_usd, p_limit.spent_usd,
-        p_limit.held_usd, p_limit.window_start, least(p_limit.window_end, clock_timestamp())
+        p_limit.held_usd, p_limit.window_start, least(p_limit.window_end, clock_timestamp()),
+        devart_private.project_of_limit(p_limit.id)
     )
 $$;
 
@@ -14300,7 +16554,9 @@ declare
 begin
     if v_percent = 100 or not p_service.hard_limit or (
         select count(*) < 2 from (
-            select from devart.agents a where a.status <> 'DEACTIVATED' limit 2) a
+            select from devart.agents a
+            where a.status <> 'DEACTIVATED' and devart_private.serves(p_service, a.project_id)
+            limit 2) a
     ) then
         return null;
     end if;
@@ -14366,6 +16622,165 @@ begin
     where h.agent_id = p_agent_id and h.status = 'HELD'
       -- What is due back is set aside no more, whoever gives it back.
       and (h.dispatched or h.follows_lease or h.expires_at > clock_timestamp());
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/318_budget_projects.sql ----
+
+begin;
+-- The project of a budget, and the budgets of a project's members.
+
+-- The scope_id of a user's budget. A user can have one in each project, while (scope, scope_id)
+-- stays unique for clients that upsert on it.
+create or replace function devart_private.member_scope_id(p_project_id uuid, p_user_id uuid)
+returns uuid language plpgsql immutable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_project_id = devart.default_project() then p_user_id
+        else md5(uuid_send(p_project_id) || uuid_send(p_user_id))::uuid end;
+end
+$$;
+
+-- A budget belongs to the project of what it limits. Only in the project "default" can it precede
+-- that, since elsewhere an unknown id must fail like another project's. Errors: P0002, 42501.
+create or replace function devart_private.budgets_find_project()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid;
+begin
+    if new.scope = 'user' then
+        new.user_id := coalesce(new.user_id, new.scope_id);
+        new.scope_id := devart_private.member_scope_id(new.project_id, new.user_id);
+        return new;
+    elsif new.scope = 'total' then
+        new.project_id := devart.default_project();
+        return new;
+    elsif new.scope = 'project' then
+        if devart_private.is_api_caller() and not devart.may_administer('money') then
+            perform devart_private.refuse_installation_limit('set the budget of a project');
+        end if;
+        new.scope_id := coalesce(new.scope_id, new.project_id);
+    end if;
+    v_project_id := case new.scope
+        when 'project' then (select p.id from devart.projects p where p.id = new.scope_id)
+        when 'agent' then (select a.project_id from devart.agents a where a.id = new.scope_id)
+        when 'task' then (select t.project_id from devart.tasks t where t.id = new.scope_id)
+        when 'run' then (select r.project_id from devart.workflow_runs r where r.id = new.scope_id)
+        when 'key' then (select k.project_id from devart.gateway_keys k where k.id = new.scope_id)
+    end;
+    if v_project_id is not null
+       and (new.scope = 'project' or devart_private.in_project(v_project_id)) then
+        new.project_id := v_project_id;
+    elsif v_project_id is not null or new.scope in ('project', 'key')
+          or new.project_id <> devart.default_project() then
+        perform devart_private.require_admin('money');
+        perform devart_private.refuse_argument(
+            'scope_id', format('No %s has the id %s.', new.scope, new.scope_id), 'P0002');
+    else
+        -- So that a caller without the right gets the same error for both kinds of id.
+        perform devart_private.require_admin('money');
+    end if;
+    return new;
+end
+$$;
+create or replace trigger budgets_before_insert before insert on devart.budgets
+    for each row execute function devart_private.budgets_find_project();
+
+-- The id of a member's budget, which is created from the project's default if there is none.
+create or replace function devart_private.member_budget(p_project_id uuid, p_user_id uuid)
+returns uuid language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_scope_id constant uuid := devart_private.member_scope_id(p_project_id, p_user_id);
+    v_id uuid;
+begin
+    select b.id into v_id from devart.budgets b where b.scope = 'user' and b.scope_id = v_scope_id;
+    if not found then
+        -- The lock keeps set_member_budget from missing the new row.
+        insert into devart.budgets (project_id, scope, scope_id, budget_usd, period, from_default)
+        select p.id, 'user', p_user_id, p.member_budget_usd, p.member_budget_period, true
+        from devart.projects p where p.id = p_project_id and p.member_budget_usd is not null
+        for share
+        on conflict (scope, scope_id) do nothing;
+        select b.id into v_id from devart.budgets b
+        where b.scope = 'user' and b.scope_id = v_scope_id;
+    end if;
+    return v_id;
+end
+$$;
+
+-- A budget that an admin sets to something else no longer follows the project's default.
+create or replace function devart_private.budgets_leave_default()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.from_default := exists (
+        select from devart.projects p
+        where p.id = new.project_id and p.member_budget_usd = new.budget_usd - new.raised_usd
+          and p.member_budget_period = new.period);
+    return new;
+end
+$$;
+create or replace trigger budgets_leave_default before update of budget_usd, period
+    on devart.budgets
+    for each row when (old.from_default) execute function devart_private.budgets_leave_default();
+
+-- Sets the budget of each member of the current project who has none of their own. Null removes
+-- it. Errors: 22023, 42501.
+create or replace function devart.set_member_budget(
+    budget_usd numeric, period devart.budget_period default 'month'
+)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project devart.projects;
+    v_ids uuid[];
+begin
+    perform devart_private.require_admin('money');
+    if period is null then
+        perform devart_private.refuse_argument('period', 'must be given');
+    elsif budget_usd is not null then
+        budget_usd := devart_private.said_amount('budget_usd', budget_usd);
+    end if;
+    update devart.projects p set member_budget_usd = budget_usd, member_budget_period = period
+    where p.id = (select devart.current_project())
+    returning p.* into v_project;
+    v_ids := array(
+        select l.id from devart_private.lock_budgets(array(
+            select b.id from devart.budgets b
+            where b.project_id = v_project.id and b.scope = 'user'), true) l
+        where l.from_default);
+    if budget_usd is null then
+        perform devart.delete_budget(u.id) from unnest(v_ids) u (id);
+    else
+        update devart.budgets b set budget_usd = budget_usd, period = period, raised_usd = 0
+        where b.id = any (v_ids)
+          and (b.budget_usd - b.raised_usd, b.period) <> (budget_usd, period);
+    end if;
+    return v_project;
+end
+$$;
+
+-- A service or a budgets row as messages name it, such as: project "support".
+create or replace function devart_private.limit_name(p_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select format('service "%s"', s.name) from devart.service_registry s where s.id = p_id
+        union all
+        select case when b.scope = 'total' then 'installation' else format(
+            '%s "%s"', b.scope, coalesce(case b.scope
+                when 'project' then (select p.name from devart.projects p where p.id = b.scope_id)
+                when 'key' then (select k.name from devart.gateway_keys k where k.id = b.scope_id)
+                when 'agent' then (select a.name from devart.agents a where a.id = b.scope_id)
+                when 'user' then (select u.email from auth.users u where u.id = b.user_id)
+            end, b.user_id::text, b.scope_id::text)) end
+        from devart.budgets b where b.id = p_id);
 end
 $$;
 reset role;
@@ -14463,16 +16878,39 @@ create or replace trigger budgets_before_total before insert or update of scope,
     on devart.budgets
     for each row when (new.scope = 'total') execute function devart_private.budgets_name_total();
 
+-- The project that pays: that of the agent or gateway key, else the task's, else the current one.
+create or replace function devart_private.project_of_payer(p_payer_id uuid, p_task_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    if p_payer_id is not null then
+        select a.project_id into v_id from devart.agents a where a.id = p_payer_id;
+        if not found then
+            select k.project_id into v_id from devart.gateway_keys k where k.id = p_payer_id;
+        end if;
+    end if;
+    if v_id is null and p_task_id is not null then
+        select t.project_id into v_id from devart.tasks t where t.id = p_task_id;
+    end if;
+    return coalesce(v_id, devart.current_project());
+end
+$$;
+
 -- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
 -- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
 -- a limit by creating children. An agent that names no task works on those that it has in hand: the
 -- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
--- always applies.
+-- and the project's always apply. p_agent_id can also be a gateway key's id: then the budgets of
+-- the key and of its owner apply.
 create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
 begin
     return (
         with recursive work (id, workflow_run_id, created_by) as (
@@ -14492,6 +16930,9 @@ begin
         scopes (scope, scope_id) as (
             select 'agent'::devart.budget_scope, p_agent_id
             union select 'total', '00000000-0000-0000-0000-000000000000'
+            union select 'project', v_project_id
+            union select 'key', p_agent_id
+            union select 'user', k.user_id from devart.gateway_keys k where k.id = p_agent_id
             union select 'task', p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
@@ -14501,7 +16942,9 @@ begin
             union select 'user', u from line l, unnest(l.creator_ids) u
         )
         select coalesce(array_agg(b.id order by b.id), '{}')
-        from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = s.scope_id
+        from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = case s.scope
+            when 'user' then devart_private.member_scope_id(v_project_id, s.scope_id)
+            else s.scope_id end
     );
 end
 $$;
@@ -14714,10 +17157,11 @@ begin
     get diagnostics v_count = row_count;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from
+        kind, delegated_from, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from
+           h.agent_id, h.attempt, h.amount_usd, 'release', h.delegated_from,
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.unhold(p_ids, false);
 
@@ -14746,10 +17190,11 @@ begin
     perform devart_private.lock_scopes_of_holds(p_ids);
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, reason
+        kind, delegated_from, reason, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.most_usd - h.amount_usd, 'hold', h.delegated_from, 'presumed'
+           h.agent_id, h.attempt, h.most_usd - h.amount_usd, 'hold', h.delegated_from, 'presumed',
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids) and h.most_usd > h.amount_usd;
     perform devart_private.unhold(p_ids, true);
     update devart.holds h
@@ -14759,10 +17204,11 @@ begin
     get diagnostics v_count = row_count;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, reason
+        kind, delegated_from, reason, project_id, key_id, user_id, tags
     )
     select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id,
-           h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed'
+           h.agent_id, h.attempt, h.amount_usd, 'settle', h.delegated_from, 'presumed',
+           h.project_id, h.key_id, h.user_id, h.tags
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.lose_model_calls(p_ids);
     perform devart_private.lose_tool_calls(p_ids);
@@ -15209,11 +17655,12 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        usage, kind, delegated_from, reason
+        usage, kind, delegated_from, reason, project_id, key_id, user_id, tags
     ) values (
         p_hold.service_id, p_hold.window_id, nullif(p_hold.budget_window_ids, '{}'), p_hold.id,
         p_hold.task_id, p_hold.agent_id, p_hold.attempt, p_more, p_usage, 'hold',
-        p_hold.delegated_from, 'extended'
+        p_hold.delegated_from, 'extended',
+        p_hold.project_id, p_hold.key_id, p_hold.user_id, p_hold.tags
     );
 end
 $$;
@@ -15411,7 +17858,7 @@ declare
     v_from timestamptz := coalesce(set_service_price.effective_from, clock_timestamp());
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.check_moment('effective_from', v_from);
     if set_service_price.unit is null then
         perform devart_private.refuse_argument('unit', 'must be given');
@@ -15419,6 +17866,7 @@ begin
     perform devart_private.check_price(
         set_service_price.usd_per_unit, set_service_price.above_units,
         set_service_price.usd_per_unit_above);
+    perform devart_private.require_service_manager(set_service_price.service_id);
     perform s.id from devart.service_registry s
     where s.id = set_service_price.service_id for key share;
     if not found then
@@ -15484,7 +17932,7 @@ declare
     v_to timestamptz := coalesce(end_service_price.effective_to, clock_timestamp());
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.check_moment('effective_to', v_to);
     v_price := devart_private.price_to_change(end_service_price.price_id);
     if v_price.effective_to < v_to then
@@ -15525,7 +17973,7 @@ declare
     v_from timestamptz;
     v_price devart.service_prices;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     if num_nonnulls(
         correct_service_price.usd_per_unit, correct_service_price.effective_from,
         correct_service_price.above_units, correct_service_price.usd_per_unit_above) = 0 then
@@ -15719,6 +18167,8 @@ begin
     if not p_manages and not devart_private.works_with_service(p_service_id) then
         raise exception 'only supervisors and agents that work with this service may do this'
             using errcode = '42501';
+    elsif p_manages then
+        perform devart_private.require_service_manager(p_service_id);
     end if;
     select s.* into v_service from devart.service_registry s
     where s.id = p_service_id for no key update;
@@ -15790,7 +18240,8 @@ begin
         jsonb_build_object(
             'service_id', p_service.id, 'service', p_service.name,
             'since', v_run.began_at, 'until', v_run.held_until,
-            'reason', p_service.deferred_reason, 'actor', devart_private.actor()));
+            'reason', p_service.deferred_reason, 'actor', devart_private.actor()),
+        p_service.project_id);
 end
 $$;
 
@@ -15823,6 +18274,10 @@ begin
     end if;
     perform devart_private.check_moment('until', defer_service.until);
     v_service := devart_private.service_to_defer(defer_service.service_id, v_manages);
+    -- One project's agent does not hold up the others.
+    if not v_manages and v_service.shared and not devart_private.has_one_project() then
+        return devart_private.as_seen_by_project(v_service);
+    end if;
     v_until := least(defer_service.until, clock_timestamp() + v_longest);
     if v_until <= clock_timestamp() then
         v_until := null;
@@ -15931,10 +18386,20 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_charge devart.charges;
 begin
-    select c.* into v_charge from devart.charges c where c.id = p_charge_id;
+    select c.* into v_charge from devart.charges c
+    where c.id = p_charge_id and devart_private.in_project(c.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'charge_id', format('No charge has the id %s.', p_charge_id), 'P0002');
+    end if;
+    perform devart_private.require_service_manager(v_charge.service_id);
+    -- Lowering the charge would have the effect of raising these budgets.
+    if devart_private.is_api_caller() and not devart.may_administer('money') and exists (
+        select from devart.budgets b
+        where b.scope in ('project', 'total') and b.window_id = any (v_charge.budget_window_ids)
+    ) then
+        perform devart_private.refuse_installation_limit(
+            'correct a charge that counts toward the project''s budget or the total');
     end if;
     if v_charge.kind not in ('settle', 'overage') then
         perform devart_private.refuse_argument(
@@ -15958,17 +18423,19 @@ declare
 begin
     insert into devart.charges as a (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-        kind, delegated_from, corrects, reason
+        kind, delegated_from, corrects, reason, project_id, key_id, user_id, tags
     ) values (
         p_charge.service_id, p_charge.window_id, p_charge.budget_window_ids, p_charge.hold_id,
         p_charge.task_id, p_charge.agent_id, p_charge.attempt, p_by, 'adjustment',
-        p_charge.delegated_from, p_charge.id, p_reason
+        p_charge.delegated_from, p_charge.id, p_reason,
+        p_charge.project_id, p_charge.key_id, p_charge.user_id, p_charge.tags
     )
     returning a.id into v_id;
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), 'correct', 'charges', p_charge.id::text,
             jsonb_build_object('amount_usd', p_before),
-            jsonb_build_object('amount_usd', p_before + p_by, 'reason', p_reason));
+            jsonb_build_object('amount_usd', p_before + p_by, 'reason', p_reason),
+            p_charge.project_id);
     return v_id;
 end
 $$;
@@ -16156,6 +18623,8 @@ declare
     v_call_usd numeric := case when not p_never_started then v_needed_usd end;
     v_scope_id uuid;
     v_usage jsonb;
+    v_project_id uuid := devart_private.project_of_payer(null, p_task_id);
+    v_has_foreign_room boolean;
     v_wait devart_private.budget_waits;
 begin
     if v_call_usd is not null then
@@ -16168,6 +18637,10 @@ begin
     where not devart_private.has_prices(c.id, p_verdict -> 'usage') limit 1;
     v_scope_id := devart_private.scope_without_room(
         (p_verdict ->> 'scope_id')::uuid, p_agent_id, p_task_id, v_needed_usd, v_usage);
+    -- Room in a service that the project cannot use would wake the task again and again.
+    v_has_foreign_room := p_verdict ->> 'scope' = 'service' and exists (
+        select from devart_private.substitute_chain(v_service_id) c
+        where not devart_private.service_usable(c.id, v_project_id));
     -- With room everywhere, others gave money back just now; or the caller has a token for one
     -- task, and asked for more than such may have (share_of_agent): that, people must grant.
     insert into devart_private.budget_waits as w (
@@ -16175,7 +18648,8 @@ begin
     )
     values (p_task_id, coalesce(v_scope_id, (p_verdict ->> 'scope_id')::uuid), v_service_id,
             v_needed_usd, v_call_usd, p_agent_id,
-            v_scope_id is null and devart.my_task_id() is not null, v_usage)
+            v_scope_id is null and devart.my_task_id() is not null or v_has_foreign_room is true,
+            v_usage)
     on conflict (task_id) do update
         set scope_id = excluded.scope_id, service_id = excluded.service_id,
             needed_usd = excluded.needed_usd, call_usd = excluded.call_usd,
@@ -16878,6 +19352,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_service devart.service_registry;
 begin
+    perform devart_private.require_service_manager(p_service_id);
     perform devart_private.lock_services(array[p_service_id], true);
     select s.* into v_service from devart.service_registry s where s.id = p_service_id;
     if not found then
@@ -16952,6 +19427,7 @@ begin
         'budget_usd', (update_service.changes ->> 'budget_usd')::numeric, 1e21);
     perform devart_private.check_amount(
         'estimate_floor_usd', (update_service.changes ->> 'estimate_floor_usd')::numeric, 1e12);
+    perform devart_private.require_service_manager(update_service.service_id);
     if update_service.changes ? 'name' then
         -- By itself and first: the name is a key, and whoever writes one, be it the same again,
         -- waits for all who refer to the service.
@@ -16990,10 +19466,15 @@ declare
     v_budget devart.budgets;
 begin
     perform devart_private.require_admin('money');
-    select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b;
+    select b.* into v_budget from devart_private.lock_budgets(array[p_budget_id], true) b
+    where devart_private.in_project(b.project_id)
+       or b.scope in ('project', 'total') and devart.installation_role() = 'admin';
     if not found then
         perform devart_private.refuse_argument(
             'budget_id', format('No budget has the id %s.', p_budget_id), 'P0002');
+    elsif v_budget.scope in ('project', 'total') and devart_private.is_api_caller()
+          and not devart.may_administer('money') then
+        perform devart_private.refuse_installation_limit('change this budget');
     end if;
     return v_budget;
 end
@@ -17045,7 +19526,7 @@ begin;
 -- Lists of budgets by what they limit, through an index (240_task_lists.sql: why by a function).
 
 -- Ids of the budgets of this scope, of this id, or both, that the caller may see, newest first: at
--- most max_rows (1 to 1000), of those before an id. Operators see all.
+-- most max_rows (1 to 1000), of those before an id. In the current project.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_budgets(
     scope devart.budget_scope default null, scope_id uuid default null, before uuid default null,
@@ -17058,17 +19539,24 @@ declare
         when find_budgets.scope is null then enum_range(null::devart.budget_scope)
         else array[find_budgets.scope] end;
     v_before bytea := devart_private.place_before(find_budgets.before);
+    v_project_id constant uuid := devart.current_project();
 begin
     perform devart_private.check_max_rows(find_budgets.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
+    elsif not devart.reads_shared_costs() then
+        v_scopes := array_remove(v_scopes, 'total');
     end if;
     return query
     select b.id from unnest(v_scopes) s (scope)
     cross join lateral (
         select l.id from devart.budgets l
         where l.scope = s.scope
-          and (find_budgets.scope_id is null or l.scope_id = find_budgets.scope_id)
+          and l.project_id = case s.scope
+              when 'total' then devart.default_project() else v_project_id end
+          and (find_budgets.scope_id is null or l.scope_id = case s.scope
+              when 'user' then devart_private.member_scope_id(v_project_id, find_budgets.scope_id)
+              else find_budgets.scope_id end)
           and uuid_send(l.id) < v_before
         order by uuid_send(l.id) desc limit find_budgets.max_rows
     ) b
@@ -17083,23 +19571,33 @@ returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := name_of_budget.scope_id;
-    v_knows_all boolean := not devart_private.is_api_caller() or devart.get_my_role() = 'admin';
+    v_reads_all constant boolean := devart.reads_all_costs();
 begin
-    if not devart_private.sees_all() then
-        return null;
-    end if;
     return case name_of_budget.scope
-        when 'agent' then (select a.name from devart.agents a where a.id = v_id)
-        when 'task' then (select t.title from devart.tasks t where t.id = v_id)
+        when 'project' then (
+            select p.name from devart.projects p
+            where p.id = v_id and (v_reads_all or devart_private.sees_project(p.id)))
+        when 'key' then (
+            select k.name from devart.gateway_keys k
+            where k.id = v_id and (v_reads_all or devart_private.sees_project(k.project_id)))
+        when 'agent' then (
+            select a.name from devart.agents a
+            where a.id = v_id and (v_reads_all or devart_private.sees_project(a.project_id)))
+        when 'task' then (
+            select t.title from devart.tasks t
+            where t.id = v_id and devart_private.sees_project(t.project_id))
         when 'run' then (
             select w.name
             from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-            where r.id = v_id)
+            where r.id = v_id and devart_private.sees_project(r.project_id))
         when 'user' then (
-            select u.email from auth.users u left join devart.user_roles r on r.user_id = u.id
+            select u.email from auth.users u
             -- The enum begins with who may do the most.
             where u.id = v_id and (
-                v_knows_all or devart.get_my_role() = 'supervisor' and r.role <= 'supervisor'))
+                v_reads_all or devart_private.role_in(devart.current_project(), u.id) <= case
+                    devart.get_my_role()
+                    when 'admin' then 'viewer'::devart.app_role
+                    when 'supervisor' then 'supervisor' end))
     end;
 end
 $$;
@@ -17130,6 +19628,7 @@ set search_path = pg_catalog, pg_temp as $$
         select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
                case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
     where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
+      and (b.scope <> 'total' or devart.reads_shared_costs())
     order by 5, b.id
 $$;
 reset role;
@@ -17142,7 +19641,7 @@ begin;
 
 -- Ids of the charges of a service that the caller may see, newest first: at most max_rows (1 to
 -- 1000), of those that come after the charge `before` in this list. What is null is not asked for.
--- Operators see all.
+-- In the current project.
 -- Errors: 22023 service_id is missing, or max_rows out of range.
 create or replace function devart.find_charges(
     service_id uuid, since timestamptz default null, until timestamptz default null,
@@ -17156,7 +19655,8 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_me uuid := devart.my_agent_id();
     v_only_task uuid := devart.my_task_id();
-    v_sees_all boolean := devart_private.sees_all();
+    v_project_id constant uuid := devart.current_project();
+    v_sees_all boolean := devart_private.sees_project(v_project_id);
     -- The list begins behind this place: a time and an id.
     v_at timestamptz := coalesce(find_charges.until, 'infinity');
     v_id uuid := '00000000-0000-0000-0000-000000000000';
@@ -17168,13 +19668,14 @@ begin
     if find_charges.before is not null then
         select p.at, p.id into v_at, v_id
         from devart.charges c, lateral (values (c.created_at, c.id), (v_at, v_id)) p (at, id)
-        where c.id = find_charges.before order by p.at, p.id limit 1;
+        where c.id = find_charges.before and c.project_id = v_project_id
+        order by p.at, p.id limit 1;
     end if;
     return query
     select c.id from devart.charges c
     -- A list, and all in the order: by the time alone Postgres would rather go through all charges
     -- until it has met enough of this service.
-    where c.service_id = any (array[find_charges.service_id])
+    where c.service_id = any (array[find_charges.service_id]) and c.project_id = v_project_id
       and (c.created_at, c.id) < (v_at, v_id)
       and c.created_at between coalesce(find_charges.since, '-infinity') and v_at
       and (v_sees_all or c.agent_id = v_me or c.task_id = v_only_task)
@@ -17308,6 +19809,20 @@ set search_path = pg_catalog, pg_temp as $$
     select p_name like
         replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
         escape '!'
+$$;
+
+-- Whether a gateway key's list of models or tools includes a name. Null includes all.
+create or replace function devart_private.is_listed(p_name text, p_patterns text[])
+returns boolean language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_patterns is null or p_name = any (p_patterns) then
+        return true;
+    end if;
+    return exists (
+        select from unnest(p_patterns) as p (pattern)
+        where devart_private.matches_model_pattern(p_name, p.pattern));
+end
 $$;
 
 -- The entries that catalog_entry can return for the names that match a pattern.
@@ -17494,7 +20009,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_price record;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.load_model_catalog(coalesce(update_model_prices.catalog, '[]'));
     for v_price in select * from devart_private.model_price_differences() loop
         return query select v_price.model, v_price.unit,
@@ -17556,8 +20071,8 @@ select
     case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
         as last_error_at
 from devart.models m
-join devart.service_registry s on s.id = m.id
-left join devart.service_registry f on f.id = s.substitute_service_id
+join devart.service_status s on s.id = m.id
+left join devart.service_status f on f.id = s.substitute_service_id
 left join devart.model_health h on h.id = m.id
 cross join (
     select count(*) > 0 as is_online, array_remove(array_agg(distinct k.name), null) as providers
@@ -17641,7 +20156,7 @@ declare
     v_is_new boolean;
     v_changes jsonb;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     if add_model.name is null then
         perform devart_private.refuse_argument('name', 'is required');
     end if;
@@ -17664,9 +20179,7 @@ begin
             'fallback', 'is a pattern that does not match this name. Add and use a single model');
     end if;
 
-    insert into devart.service_registry (name) values (add_model.name)
-    on conflict on constraint service_registry_name_key do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = add_model.name;
+    v_id := devart_private.shared_service(add_model.name);
     select m.* into v_old from devart.models m where m.id = v_id;
     v_upstream := coalesce(add_model.upstream, v_old.upstream, add_model.name);
     v_provider := coalesce(replace(lower(add_model.provider), '-', '_'), v_old.provider);
@@ -17727,7 +20240,7 @@ declare
         select s.id from devart.service_registry s join devart.models m on m.id = s.id
         where s.substitute_service_id = remove_model.model_id order by s.id);
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     perform devart_private.lock_services(v_served || remove_model.model_id, true);
     delete from devart.models m where m.id = remove_model.model_id;
     if not found then
@@ -19370,8 +21883,9 @@ commit;
 -- ---- sql/idempotent/382_gateway_callers.sql ----
 
 begin;
--- Who calls the gateway: an agent with its key, or a task with a token that lasts as long as its
--- lease. A token is derived from the lease, so nothing is stored and no sidecar holds a secret.
+-- Who calls the gateway: a gateway key, an agent with its key, or a task with a token that lasts as
+-- long as its lease. A token is derived from the lease, so nothing is stored and no sidecar holds a
+-- secret.
 
 create or replace function devart_private.gateway_token_secret(p_sealed_lease uuid)
 returns bytea language plpgsql stable
@@ -19396,6 +21910,7 @@ begin
         select from devart.tasks t
         where t.id = gateway_token.task_id and t.lease_token = v_sealed
           and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
+          and devart_private.in_project(t.project_id)
     ) and (v_is_operator or devart.my_agent_id() is not null) then
         perform devart_private.refuse_argument(
             'lease_token', 'is not the current lease of the task', '55P03');
@@ -19412,57 +21927,143 @@ begin
 end
 $$;
 
--- Authenticates a task token (p_task_id and its secret) or an agent key (p_key_id and its SHA-256).
--- All nulls if it is not valid now. Locks the task, which comes first in the lock order.
-create or replace function devart_private.gateway_caller(
+-- Why a member cannot use personal keys, or null. Viewers of the project "default" may date from
+-- before gateway keys, when the role only read. A key's budget does not count: its owner sets it.
+create or replace function devart_private.personal_key_refusal(
+    p_project_id uuid, p_user_id uuid, p_role devart.app_role
+)
+returns text language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_role <> 'viewer' or p_project_id <> devart.default_project() then
+        return null;
+    end if;
+    return (
+        select format(
+            'a viewer of the project "default" needs a budget to use personal keys. Ask an admin '
+            'to run `devart budget set user %s 50/month`, or for all members '
+            '`devart budget set members 50/month`',
+            coalesce((select nullif(u.email, '') from auth.users u where u.id = p_user_id),
+                p_user_id::text))
+        from devart.projects p
+        where p.id = p_project_id and p.member_budget_usd is null and not exists (
+            select from devart.budgets b
+            where b.scope = 'user'
+              and b.scope_id = devart_private.member_scope_id(p_project_id, p_user_id)));
+end
+$$;
+
+-- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
+-- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
+-- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
+-- order.
+drop function if exists devart_private.gateway_caller(uuid, text, bytea);
+create function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea,
-    out agent_id uuid, out attempt int, out retry_count int
+    out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
+    out user_id uuid, out role devart.app_role, out models text[], out tools text[],
+    out refusal text
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_task_id is null then
-        select a.id into agent_id
+    if p_task_id is not null then
+        select t.project_id, t.agent_id, t.attempt, t.retry_count
+        into project_id, agent_id, attempt, retry_count
+        from devart.tasks t
+        where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.agent_id is not null
+          and t.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
+              devart_private.gateway_token_secret(t.lease_token), p_secret)
+        for no key update;
+    elsif starts_with(p_key_id, 'dvk_') then
+        select k.project_id, k.id, k.user_id, r.role, k.models, k.tools
+        into project_id, key_id, user_id, role, models, tools
+        from devart_private.gateway_key_secrets s
+        join devart.gateway_keys k on k.id = s.key_id
+        left join devart_private.role_in(k.project_id, k.user_id) as r (role) on true
+        where s.prefix = p_key_id and devart.constant_time_equals(s.key_sha256, p_secret)
+          and k.revoked_at is null and coalesce(least(k.expires_at, s.expires_at) > now(), true)
+          and (k.user_id is null or r.role is not null);
+        refusal := devart_private.personal_key_refusal(project_id, user_id, role);
+        if refusal is not null then
+            models := '{}';
+            tools := '{}';
+        end if;
+    else
+        select a.project_id, a.id into project_id, agent_id
         from devart_private.agent_api_keys k join devart.agents a on a.id = k.agent_id
         where k.key_id = p_key_id and devart.constant_time_equals(k.key_sha256, p_secret)
           and k.revoked_at is null and coalesce(k.expires_at > now(), true)
           and a.status <> 'DEACTIVATED';
-        return;
     end if;
-    select t.agent_id, t.attempt, t.retry_count into agent_id, attempt, retry_count
-    from devart.tasks t
-    where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.lease_expires_at > clock_timestamp()
-      and devart.constant_time_equals(devart_private.gateway_token_secret(t.lease_token), p_secret)
-    for no key update;
 end
 $$;
 
--- The model with this name, or else the longest pattern that matches it.
-create or replace function devart_private.model_id_for(p_name text)
-returns uuid language plpgsql stable
+-- Writes at most once a minute and never waits, so that calls do not queue on their key.
+create or replace function devart_private.note_key_use(p_key_id uuid)
+returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return coalesce(
+    perform from devart.gateway_keys k
+    where k.id = p_key_id and coalesce(k.last_used_at < now() - interval '1 minute', true)
+    for no key update skip locked;
+    if found then
+        update devart.gateway_keys k set last_used_at = now() where k.id = p_key_id;
+    end if;
+end
+$$;
+
+-- Why an archived project refuses a call, or null. An agent can finish its running tasks.
+create or replace function devart_private.archive_refusal(p_project_id uuid, p_agent_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_project_id = devart.default_project() then
+        return null;
+    end if;
+    return (
+        select format('the project "%s" is archived', p.name) from devart.projects p
+        where p.id = p_project_id and p.archived_at is not null and not exists (
+            select from devart.tasks t where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'));
+end
+$$;
+
+-- The model with this name, or else the longest pattern that matches it. Null if the project may
+-- not use that model: a broader pattern must not serve a model that is limited to other projects.
+drop function if exists devart_private.model_id_for(text);
+create or replace function devart_private.model_id_for(p_name text, p_project_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := coalesce(
         (select m.id from devart.service_registry s join devart.models m on m.id = s.id
          where s.name = p_name),
         (select m.id from devart.service_registry s join devart.models m on m.id = s.id
          where strpos(s.name, '*') > 0 and devart_private.matches_model_pattern(p_name, s.name)
          order by char_length(s.name) desc, s.name limit 1));
+begin
+    return case when devart_private.service_usable(v_id, p_project_id) then v_id end;
 end
 $$;
 
--- The models that are not disabled, with the catalog's matches of each pattern, as an array; or
--- only the one that serves p_name. Null if the caller's key is not valid.
+-- The models that the caller may call, with the catalog's matches of each pattern, as an array; or
+-- only the one that serves p_name. Agents also get the patterns themselves. Null if the caller's
+-- key is not valid.
 drop function if exists devart_private.gateway_models(uuid, text, bytea);
 create or replace function devart_private.gateway_models(
     p_task_id uuid, p_key_id text, p_secret bytea, p_name text default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
 begin
-    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+    if v_caller.project_id is null then
         return null;
+    elsif devart_private.archive_refusal(v_caller.project_id, v_caller.agent_id) is not null then
+        return '[]';
     end if;
+    perform devart_private.note_key_use(v_caller.key_id);
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
             'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
@@ -19471,10 +22072,14 @@ begin
         from devart.models m join devart.service_registry s on s.id = m.id
         cross join lateral (
             select coalesce(p_name, s.name) as name
-            union all
+            union
             select c.model from devart_private.catalog_matches(m.provider, m.upstream) c
-            where p_name is null and strpos(m.upstream, '*') > 0) n
-        where s.status <> 'DISABLED' and devart_private.model_id_for(n.name) = m.id);
+            where p_name is null and strpos(m.upstream, '*') > 0
+            union
+            select unnest(v_caller.models) where p_name is null and strpos(s.name, '*') > 0) n
+        where s.status <> 'DISABLED' and (v_caller.key_id is null or strpos(n.name, '*') = 0)
+          and devart_private.is_listed(n.name, v_caller.models)
+          and devart_private.model_id_for(n.name, v_caller.project_id) = m.id);
 end
 $$;
 reset role;
@@ -19538,7 +22143,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_error text;
 begin
-    perform devart_private.require_admin('money');
+    perform devart_private.require_installation_admin('money');
     select case m.health
         when 'no_gateway' then 'No gateway is running. Start devart-gateway.'
         when 'no_provider' then m.last_error end
@@ -19598,6 +22203,7 @@ create or replace function devart_private.note_model_health(p_call devart.model_
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_is_test constant boolean := p_call.agent_id is null and p_call.key_id is null;
     v_model record;
 begin
     select m.provider, h.is_working, f.failures into v_model
@@ -19617,10 +22223,14 @@ begin
             where f.provider = v_model.provider;
         end if;
     elsif p_call.error is not null then
+        -- Every project reads the model's health.
+        if not v_is_test and (select count(*) > 1 from devart.projects) then
+            p_call.error := devart_private.error_without_prompt(p_call.status_code, p_call.error);
+        end if;
         insert into devart.model_health as h (id, is_working, last_error, last_error_at)
         values (
             p_call.service_id,
-            case when p_call.agent_id is not null and (p_call.status_code in (400, 413, 422)
+            case when not v_is_test and (p_call.status_code in (400, 413, 422)
                 or p_call.status_code in (404, 429) and strpos(p_call.model_used, '*') > 0)
                 then null else false end,
             left(p_call.error, 1000), now())
@@ -19642,6 +22252,29 @@ commit;
 begin;
 -- Requests and responses of model calls: storing them without repeating messages, reading them, and
 -- their retention.
+
+-- Whether the prompts, arguments and results of a gateway key are stored. True without a key.
+create or replace function devart_private.key_stores_prompts(p_key_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_key_id is null then
+        return true;
+    end if;
+    return exists (
+        select from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+        where k.id = p_key_id
+          and (k.store_prompts or k.user_id is not null and p.stores_personal_prompts));
+end
+$$;
+
+-- A provider's error, unless it is about an invalid request: those can quote the prompt.
+create or replace function devart_private.error_without_prompt(p_status_code int, p_error text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_status_code in (400, 413, 422)
+        then 'The provider rejected the request as invalid.' else p_error end
+$$;
 
 -- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
 -- first to last, so calls that share some cannot deadlock.
@@ -19685,7 +22318,7 @@ set search_path = pg_catalog, pg_temp as $$
     select string_agg(c.content, ',' order by c.depth desc) from chain c
 $$;
 
--- The request and response of a model call, for a caller who may see the call; of a replayed call,
+-- The request and response of a model call, for a caller who may read prompts; of a replayed call,
 -- those of the original. The response is in the route's non-streamed format. known_messages: how
 -- many of the request's first messages an earlier call had already. No row while the call runs, if
 -- record_model_bodies was off, or after retention_days_model_bodies.
@@ -19704,10 +22337,11 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.service_id) as o (id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
     where c.id = model_call_bodies.call_id
-      and (devart_private.sees_all() or c.agent_id = devart.my_agent_id()
-           or devart.is_my_task(c.task_id));
+      and (devart.reads_prompts() or c.user_id = devart.my_user_id())
+      and (devart_private.sees_project(c.project_id)
+           or c.agent_id = devart.my_agent_id() or devart.is_my_task(c.task_id));
 end
 $$;
 
@@ -19898,7 +22532,8 @@ begin
         p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
         p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
         least(ceil(p_least * v_output_factor), 2147483647)::int,
-        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds);
+        least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds,
+        p_call.key_id, p_call.tags);
     if v_prices is null or not (v_answer ->> 'admitted')::boolean then
         return v_answer;
     end if;
@@ -20015,11 +22650,12 @@ begin
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms
+        duration_ms, project_id, tags
     ) values (
         p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
         p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
-        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0
+        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
+        p_call.project_id, p_call.tags
     )
     returning c.id into v_id;
     return jsonb_build_object(
@@ -20043,7 +22679,8 @@ set search_path = pg_catalog, pg_temp as $$
                 from devart.service_registry s where s.id = p_service_id
                 union all
                 select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
-                where b.id = any (devart_private.budgets_of(p_call.agent_id, p_call.task_id))) l
+                where b.id = any (devart_private.budgets_of(
+                    coalesce(p_call.key_id, p_call.agent_id), p_call.task_id))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
                 - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
 $$;
@@ -20074,15 +22711,16 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
-        p_call.request_digest, p_outcome, 0, p_error
+        p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
+        p_call.user_id, p_call.tags
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
-        perform devart_private.bound_refused_calls(v_id, p_call.agent_id);
+        perform devart_private.bound_refused_calls(v_id, coalesce(p_call.agent_id, p_call.key_id));
     end if;
 end
 $$;
@@ -20119,6 +22757,14 @@ begin
             union all
             select b.id, b.budget_usd, b.period from devart.budgets b) l
         where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
+    if v_answer ->> 'scope' in ('project', 'key')
+        or v_answer ->> 'scope' = 'user' and p_call.user_id is not null then
+        v_answer := v_answer || jsonb_build_object(
+            'budget',
+            'the budget of ' || devart_private.limit_name((v_answer ->> 'scope_id')::uuid),
+            'advice', case when v_answer ->> 'scope' = 'user' then
+                'Ask for more on the console''s Keys page, or run: devart key request USD' end);
+    end if;
     perform devart_private.record_unsent_call(p_call, 'refused', v_answer ->> 'reason');
     if p_call.task_id is null then
         return v_answer;
@@ -20136,8 +22782,8 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
--- p_options: tiers (the service tiers that it asks for), is_retry, and test_of (the model whose
--- test this is; it needs no key and has no fallback).
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, and test_of (the model
+-- whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -20167,6 +22813,7 @@ declare
     v_least int;
     v_most int;
     v_name text;
+    v_reason text;
     v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
@@ -20177,13 +22824,21 @@ declare
     v_refusal jsonb;
     v_has_unusable_fallback boolean := false;
 begin
-    if v_caller.agent_id is null then
+    if v_caller.project_id is null then
         perform from devart.model_health h
         where h.id = v_test_of and h.test_started_at is not null and h.test_result is null;
         if not found or p_task_id is not null then
             return '{"verdict": "refused", "code": "unauthenticated"}';
         end if;
+        -- The project "default" pays for a test, or else the first one that can use the model.
+        select coalesce(s.shared_with[1], s.project_id) into v_caller.project_id
+        from devart.service_registry s where s.id = v_test_of;
+        perform devart_private.enter_project(v_caller.project_id);
     end if;
+    v_call.project_id := v_caller.project_id;
+    v_call.key_id := v_caller.key_id;
+    v_call.user_id := v_caller.user_id;
+    v_call.tags := nullif(p_options -> 'tags', '{}');
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -20200,8 +22855,20 @@ begin
         end if;
     end if;
 
+    v_reason := devart_private.archive_refusal(v_call.project_id, v_call.agent_id);
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
+    elsif v_call.key_id is not null then
+        perform devart_private.note_key_use(v_call.key_id);
+        if not devart_private.is_listed(p_model, v_caller.models) then
+            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
+                coalesce(v_caller.refusal, 'this key may call ' || coalesce(
+                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model')));
+        end if;
+    end if;
     v_model := devart_private.model_serving(
-        coalesce(v_test_of, devart_private.model_id_for(p_model)), p_model);
+        coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
     if v_model.id is null then
         return '{"verdict": "refused", "code": "model_not_found"}';
     end if;
@@ -20260,16 +22927,18 @@ begin
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
         end if;
-        v_model := devart_private.model_serving(v_fallbacks[1], p_model);
+        v_model := case when devart_private.service_usable(v_fallbacks[1], v_call.project_id)
+            then devart_private.model_serving(v_fallbacks[1], p_model) end;
     end loop;
 
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, output_cap
+        streamed, request_digest, output_cap, project_id, key_id, user_id, tags
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
-        (v_answer ->> 'output_cap')::int
+        (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
+        v_call.tags
     );
     return v_answer || jsonb_build_object(
         'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
@@ -20284,16 +22953,17 @@ commit;
 begin;
 -- The record of calls that devart refuses, bounded so that a client in a loop cannot fill the disk.
 
--- Notes a refused call, and deletes all but the agent's latest 100.
-create or replace function devart_private.bound_refused_calls(p_call_id uuid, p_agent_id uuid)
+-- Notes a refused call, and deletes all but the latest 100 of its agent or key.
+drop function if exists devart_private.bound_refused_calls(uuid, uuid);
+create function devart_private.bound_refused_calls(p_call_id uuid, p_caller_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart_private.refused_calls values (p_call_id, p_agent_id);
+    insert into devart_private.refused_calls values (p_call_id, p_caller_id);
     delete from devart.model_calls c where c.id = any (array(
         select o.id from devart.model_calls o
         where o.id = any (array(
             select r.call_id from devart_private.refused_calls r
-            where r.agent_id = p_agent_id order by r.call_id desc offset 100))
+            where r.caller_id = p_caller_id order by r.call_id desc offset 100))
         for update skip locked));
 $$;
 
@@ -20309,18 +22979,19 @@ declare
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_id uuid := devart.uuid_v7();
 begin
-    if v_caller.agent_id is null then
+    if v_caller.project_id is null then
         return;
     end if;
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, cost_usd, status_code, error
+        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id
     ) values (
         v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
-        devart_private.model_id_for(p_model), p_model, p_model, p_route, p_streamed, 'refused', 0,
-        p_status_code, left(p_error, 1000)
+        devart_private.model_id_for(p_model, v_caller.project_id), p_model, p_model, p_route,
+        p_streamed, 'refused', 0, p_status_code, left(p_error, 1000), v_caller.project_id,
+        v_caller.key_id, v_caller.user_id
     );
-    perform devart_private.bound_refused_calls(v_id, v_caller.agent_id);
+    perform devart_private.bound_refused_calls(v_id, coalesce(v_caller.agent_id, v_caller.key_id));
 end
 $$;
 reset role;
@@ -20350,7 +23021,8 @@ begin
         select c.id from devart.model_calls c left join devart.tasks t on t.id = c.task_id
         where c.id = any (p_ids) and c.task_id is not null
           and (coalesce(t.status = 'CANCELLED', true)
-               or exists (select from devart.stops s where s.scope = 'all')));
+               or exists (
+                   select from devart_private.stops_in(c.project_id) s where s.scope = 'all')));
 end
 $$;
 
@@ -20416,9 +23088,11 @@ returns numeric language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
     v_call devart.model_calls;
+    v_is_stored boolean;
     v_day date;
     v_owner_id uuid;
     v_known int;
+    v_withheld text;
     v_settled jsonb;
 begin
     perform from devart.holds h where h.id = p_id for no key update;
@@ -20428,9 +23102,10 @@ begin
     end if;
 
     -- Before the settlement, which locks budgets that other calls wait for.
-    if devart_private.setting('record_model_bodies') = 'true' then
+    v_is_stored := devart_private.key_stores_prompts(v_call.key_id);
+    if v_is_stored and devart_private.setting('record_model_bodies') = 'true' then
         v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.service_id);
+        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.key_id, v_call.service_id);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
         v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
         insert into devart_private.model_bodies (
@@ -20460,6 +23135,14 @@ begin
     end if;
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
+    v_call.error := p_result ->> 'error';
+    if v_call.error is not null then
+        -- Every member reads the record.
+        select devart_private.error_without_prompt((p_result ->> 'status_code')::int, v_call.error)
+        into v_withheld from devart.projects p
+        where p.id = v_call.project_id and (not v_is_stored or p.prompt_role <> 'viewer');
+        v_call.error := coalesce(v_withheld, v_call.error);
+    end if;
     update devart.model_calls c
     set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
         usage = p_usage - 'billed_usd',
@@ -20467,7 +23150,7 @@ begin
         estimated = (p_result ->> 'estimated')::boolean,
         partly_priced = coalesce(v_settled ? 'unpriced', false),
         cut_by_cap = (p_result ->> 'cut_by_cap')::boolean,
-        status_code = (p_result ->> 'status_code')::int, error = p_result ->> 'error',
+        status_code = (p_result ->> 'status_code')::int, error = v_call.error,
         first_byte_ms = (p_result ->> 'first_byte_ms')::int,
         duration_ms = (p_result ->> 'duration_ms')::int
     where c.id = p_id
@@ -20564,7 +23247,8 @@ begin
         return null;
     end if;
     select s.id into v_service_id from devart.service_registry s
-    where case v_field when 'service' then s.name = v_named else s.id::text = lower(v_named) end;
+    where case v_field when 'service' then s.name = v_named else s.id::text = lower(v_named) end
+      and devart_private.service_usable(s.id, (select devart.current_project()));
     if not found then
         perform devart_private.refuse_argument(
             format('templates.%s.%s', p_template ->> 'key', v_field),
@@ -20625,12 +23309,14 @@ create or replace function devart.create_workflow(definition jsonb)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_templates jsonb;
     v_name text;
     v_version int;
     v_workflow devart.workflows;
 begin
     perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_active_project(v_project_id);
     if create_workflow.definition is null then
         perform devart_private.refuse_argument('definition', 'must be given');
     end if;
@@ -20639,9 +23325,11 @@ begin
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
     -- Two that are created at once do not get the same number.
-    perform devart_private.take_lock(hashtextextended('devart workflow ' || v_name, 0));
+    perform devart_private.take_lock(
+        hashtextextended('devart workflow ' || v_project_id || v_name, 0));
     select w.* into v_workflow from devart.workflows w
-    where w.name = v_name and (v_version is null or w.version = v_version)
+    where w.project_id = v_project_id and w.name = v_name
+      and (v_version is null or w.version = v_version)
     order by w.version desc limit 1;
     if v_workflow.definition - 'version' = create_workflow.definition - 'version' then
         return v_workflow;
@@ -20672,7 +23360,7 @@ declare
 begin
     perform devart_private.require_supervisor('tasks');
     update devart.workflows w set is_active = coalesce(set_workflow_activation.active, true)
-    where w.id = set_workflow_activation.workflow_id
+    where w.id = set_workflow_activation.workflow_id and devart_private.in_project(w.project_id)
     returning w.* into v_workflow;
     if not found then
         perform devart_private.refuse_argument(
@@ -20807,10 +23495,10 @@ declare
 begin
     insert into devart.tasks as t (
         title, status, last_error, finished_at, workflow_run_id, template_id, created_by, trust,
-        repository)
+        repository, project_id)
     values (
         p_template.key, p_status, left(p_reason, 10000), now(), p_run.id, p_template.id,
-        coalesce(p_run.started_by, p_run.id), p_run.trust, p_run.repository)
+        coalesce(p_run.started_by, p_run.id), p_run.trust, p_run.repository, p_run.project_id)
     returning t.id into v_task_id;
     update devart.run_nodes n
     set tasks_of = p_run.id, first_task_id = v_task_id, last_task_id = v_task_id
@@ -20881,7 +23569,8 @@ begin
         insert into devart.tasks as t (
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
-            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository)
+            timeout_seconds, workflow_run_id, template_id, created_by, trust, repository,
+            project_id)
         select
             p.title, p.description, p.payload, p.item_index,
             -- Until one of those before it ends (release_next).
@@ -20892,7 +23581,7 @@ begin
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
             p_run.id, p_template.id,
             -- Not the agent that ends the task before it, whose matter this is not.
-            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )
@@ -21831,13 +24520,14 @@ begin
     if p_idempotency_key is not null then
         perform devart_private.check_length('idempotency_key', p_idempotency_key, 200);
         select r.* into v_run from devart.workflow_runs r
-        where r.idempotency_key = p_idempotency_key
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
           and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
     if v_run.id is null then
         perform devart_private.require_same_by_now(
             'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
+        perform devart_private.require_active_project(v_workflow.project_id);
         if not v_workflow.is_active then
             perform devart_private.refuse_argument(
                 'workflow_id',
@@ -21846,15 +24536,16 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority)
+            forked_from, schedule_id, trust, repository, priority, project_id)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
-            (p_as ->> 'priority')::devart.task_priority)
+            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id)
         on conflict (
-            coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key
+            coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
+            project_id
         ) where idempotency_key is not null do nothing
         returning r.* into v_run;
         if found then
@@ -21865,7 +24556,7 @@ begin
             return;
         end if;
         select r.* into v_run from devart.workflow_runs r
-        where r.idempotency_key = p_idempotency_key
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
           and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
               = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
     end if;
@@ -21902,6 +24593,14 @@ declare
     v_started record;
 begin
     perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflows w
+        where w.id = trigger_workflow.workflow_id and devart_private.in_project(w.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'workflow_id', format('No workflow has the id %s.', trigger_workflow.workflow_id),
+            'P0002');
+    end if;
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
         trigger_workflow.idempotency_key, devart.my_id());
@@ -21929,6 +24628,22 @@ begin
 end
 $$;
 
+-- Refuses a caller who may not manage this run, before anything is locked. Errors: P0002, 42501.
+create or replace function devart_private.require_run_manager(p_run_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflow_runs r
+        where r.id = p_run_id and devart_private.in_project(r.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
+    end if;
+end
+$$;
+
 -- The run, locked, for who manages tasks, if it is in one of the states. p_verb: what is to be done
 -- to it. Errors: P0002, 55000, 42501.
 create or replace function devart_private.run_in_state(
@@ -21939,7 +24654,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(p_run_id);
     select r.* into v_run from devart.workflow_runs r where r.id = p_run_id for no key update;
     if not found then
         perform devart_private.refuse_argument(
@@ -21962,7 +24677,7 @@ declare
     v_run devart.workflow_runs;
 begin
     perform devart_private.check_length('reason', cancel_run.reason, 10000);
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(cancel_run.run_id);
     perform devart_private.end_if_due(cancel_run.run_id);
     perform devart_private.run_in_state(cancel_run.run_id, '{RUNNING,PAUSED}', 'cancelled');
     perform devart_private.end_run(
@@ -22008,16 +24723,21 @@ create or replace function devart.find_runs(
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_before bytea := devart_private.place_before(find_runs.before);
 begin
     perform devart_private.check_max_rows(find_runs.max_rows);
-    if devart_private.is_api_caller() and devart.get_my_role() is null then
+    if find_runs.workflow_id is not null then
+        v_project_id := w.project_id from devart.workflows w where w.id = find_runs.workflow_id;
+    end if;
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     if find_runs.status is not null and find_runs.workflow_id is null then
         return query
         select r.id from devart.workflow_runs r
-        where r.status = find_runs.status and uuid_send(r.id) < v_before
+        where r.project_id = v_project_id
+          and r.status = find_runs.status and uuid_send(r.id) < v_before
         order by uuid_send(r.id) desc limit find_runs.max_rows;
     elsif find_runs.status is not null then
         return query
@@ -22028,7 +24748,8 @@ begin
     else
         return query
         select r.id from devart.workflow_runs r
-        where (find_runs.workflow_id is null or r.workflow_id = find_runs.workflow_id)
+        where (find_runs.workflow_id is null and r.project_id = v_project_id
+               or r.workflow_id = find_runs.workflow_id)
           and (find_runs.before is null or r.id < find_runs.before)
         order by r.id desc limit find_runs.max_rows;
     end if;
@@ -22145,12 +24866,9 @@ create or replace function devart.run_cost(run_id uuid)
 returns numeric language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
-        return null;
-    end if;
     return (
         select devart_private.cost_of_run(r) from devart.workflow_runs r
-        where r.id = run_cost.run_id);
+        where r.id = run_cost.run_id and devart_private.sees_project(r.project_id));
 end
 $$;
 
@@ -22288,9 +25006,8 @@ begin
     if next_starts.n is null or next_starts.n not between 1 and 100 then
         perform devart_private.refuse_argument('n', 'must be 1 to 100');
     end if;
-    if not devart_private.is_api_caller() or devart.get_my_role() is not null then
-        select s.* into v_schedule from devart.schedules s where s.id = next_starts.schedule_id;
-    end if;
+    select s.* into v_schedule from devart.schedules s
+    where s.id = next_starts.schedule_id and devart_private.sees_project(s.project_id);
     if v_schedule.id is null then
         perform devart_private.refuse_argument(
             'schedule_id', format('No schedule has the id %s.', next_starts.schedule_id), 'P0002');
@@ -22319,7 +25036,7 @@ begin
         perform devart_private.refuse_argument('cron', 'must be given');
     elsif preview_starts.time_zone is null then
         perform devart_private.refuse_argument('time_zone', 'must be given');
-    elsif not devart_private.sees_all() then
+    elsif not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     perform devart_private.check_time_zone(preview_starts.time_zone);
@@ -22372,13 +25089,14 @@ begin
     if new.is_active then
         perform devart_private.fill_variables(w.variables_schema, new.variables)
         from devart.workflows w
-        where w.id = devart_private.newest_workflow(new.workflow);
+        where w.id = devart_private.newest_workflow(new.workflow, new.project_id);
         if not found then
             perform devart_private.refuse_argument(
                 'workflow',
                 format('does not exist or is not active: %s', left(new.workflow, 200)));
         end if;
         if tg_op = 'INSERT' or not old.is_active then
+            perform devart_private.require_active_project(new.project_id);
             new.active_since := now();
             new.reason := null;
         end if;
@@ -22414,10 +25132,12 @@ create or replace trigger schedules_after_edit
     execute function devart_private.schedules_after_edit();
 
 -- The newest active version of a workflow.
-create or replace function devart_private.newest_workflow(p_name text)
+drop function if exists devart_private.newest_workflow(text);
+create or replace function devart_private.newest_workflow(p_name text, p_project_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select w.id from devart.workflows w where w.name = p_name and w.is_active
+    select w.id from devart.workflows w
+    where w.project_id = p_project_id and w.name = p_name and w.is_active
     order by w.version desc limit 1
 $$;
 
@@ -22468,7 +25188,8 @@ begin
         'name', 'workflow', 'cron', 'time_zone', 'variables', 'overlap', 'catch_up_seconds',
         'jitter_seconds', 'pause_after_failures', 'is_active']);
     select s.* into v_schedule from devart.schedules s
-    where s.id = update_schedule.schedule_id for no key update;
+    where s.id = update_schedule.schedule_id and devart_private.in_project(s.project_id)
+    for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'schedule_id',
@@ -22493,7 +25214,8 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor('tasks');
-    delete from devart.schedules s where s.id = delete_schedule.schedule_id;
+    delete from devart.schedules s
+    where s.id = delete_schedule.schedule_id and devart_private.in_project(s.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'schedule_id',
@@ -22537,7 +25259,8 @@ begin
     where s.id = p_schedule.id;
     perform devart_private.alert('schedule_paused', 'schedule ' || p_schedule.id,
         jsonb_build_object(
-            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason));
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', v_reason),
+            p_schedule.project_id);
     return v_reason;
 end
 $$;
@@ -22574,6 +25297,10 @@ declare
     v_started record;
 begin
     has_failed := false;
+    if devart_private.is_archived(p_schedule.project_id) then
+        reason := 'its project is archived';
+        return;
+    end if;
     -- maintain() is always somewhat late itself.
     if p_schedule.due_at
         < now() - make_interval(secs => p_schedule.catch_up_seconds) - interval '1 minute' then
@@ -22593,7 +25320,8 @@ begin
     perform devart_private.end_run(u, 'CANCELLED', 'its schedule has started the next run')
     from unnest(v_open) u;
     select * into v_started from devart_private.start_run(
-        devart_private.newest_workflow(p_schedule.workflow), p_schedule.variables, null,
+        devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
+        p_schedule.variables, null,
         p_schedule.created_by, jsonb_build_object('schedule_id', p_schedule.id));
     -- Whoever made the version that runs wishes it as much as who made the schedule.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
@@ -22679,11 +25407,12 @@ $$;
 
 -- Whether nobody has the version locked that a schedule would start: who changes it, or is about to
 -- commit its first run (note_first_run). Periodic work waits for nobody.
-create or replace function devart_private.is_free_to_start(p_workflow text)
+drop function if exists devart_private.is_free_to_start(text);
+create or replace function devart_private.is_free_to_start(p_workflow text, p_project_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_workflow_id uuid := devart_private.newest_workflow(p_workflow);
+    v_workflow_id uuid := devart_private.newest_workflow(p_workflow, p_project_id);
 begin
     perform w.id from devart.workflows w where w.id = v_workflow_id for no key update skip locked;
     return found or v_workflow_id is null;
@@ -22698,7 +25427,7 @@ begin
         select s.id from devart.schedules s
         where s.is_active and s.due_at <= now()
           and s.id <> all ((select devart_private.put_off('start_schedules'))::uuid[])
-          and devart_private.is_free_to_start(s.workflow)
+          and devart_private.is_free_to_start(s.workflow, s.project_id)
         order by s.due_at limit p_limit
         for no key update skip locked));
 end
@@ -22769,7 +25498,7 @@ create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
-        'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)))
+        'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)), r.project_id)
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
     where r.id = p_run_id and not exists (
         select from (
@@ -23341,7 +26070,9 @@ declare
     v_until timestamptz := devart_private.leaves_off_at();
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(retry_run.run_id);
+    perform devart_private.require_active_project(r.project_id)
+    from devart.workflow_runs r where r.id = retry_run.run_id;
     -- First of all: maintain(), which may be cancelling what is left of the run, waits for nobody.
     delete from devart_private.ended_work w
     where w.run_id = retry_run.run_id and w.template_id = '00000000-0000-0000-0000-000000000000'
@@ -23447,7 +26178,7 @@ declare
     v_started record;
     v_run devart.workflow_runs;
 begin
-    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_run_manager(fork_run.run_id);
     perform devart_private.hold_results(fork_run.run_id);
     v_from := devart_private.run_in_state(
         fork_run.run_id, enum_range(null::devart.run_status), 'forked');
@@ -23660,6 +26391,7 @@ set max_parallel_workers_per_gather = 0 as $$
             select unnest(p_run.pauses)
             union all
             select s.during from devart_private.past_stops s where upper(s.during) > p_run.began_at
+              and (s.project_id is null or s.project_id = p_run.project_id)
         ) o
     ) u
 $$;
@@ -23702,7 +26434,8 @@ begin
     return devart_private.do_rows('time_out_runs', array(
         select r.id from devart.workflow_runs r
         where r.timeout_at <= now() and r.status = 'RUNNING'
-          and not exists (select from devart.stops s where s.scope = 'all')
+          and not exists (
+              select from devart_private.stops_in(r.project_id) s where s.scope = 'all')
           and r.id <> all ((select devart_private.put_off('time_out_runs'))::uuid[])
         order by r.timeout_at limit p_limit
         for no key update skip locked));
@@ -23904,6 +26637,8 @@ $$;
 
 -- An approval that nothing handles could not be decided, and would hold up the expiry of all
 -- others. People are reminded when half of its time is over (446_approval_alerts.sql).
+-- An approval belongs to its subject's project. If the subject is none of the rows below, it keeps
+-- the project that it is inserted with.
 create or replace function devart_private.approvals_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -23911,6 +26646,14 @@ begin
     if new.action is null and not devart_private.has_own_handlers(new.subject) then
         perform devart_private.refuse_argument('subject', 'is not a supported approval subject');
     end if;
+    new.project_id := coalesce(case new.subject
+        when 'grant' then (
+            select g.project_id from devart.approval_grants g where g.id = new.subject_id)
+        when 'item' then (
+            select i.publisher_project_id from devart.marketplace_items i
+            where i.id = new.subject_id)
+        else (select t.project_id from devart.tasks t where t.id = new.subject_id)
+    end, new.project_id);
     if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
     end if;
@@ -23982,6 +26725,11 @@ begin
         v_approval, decide_approval.decision, decide_approval.comment);
     v_is_own := devart_private.check_voter(v_approval, decide_approval.decision);
     perform devart_private.refuse_second_vote(v_approval.id, v_voter);
+    if decide_approval.service_id is not null
+       and not devart_private.service_usable(decide_approval.service_id, v_approval.project_id) then
+        perform devart_private.refuse_argument(
+            'service_id', format('No service has the id %s.', decide_approval.service_id), '23503');
+    end if;
     insert into devart.approval_votes (
         approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request
     ) values (
@@ -24060,8 +26808,11 @@ declare
 begin
     -- A no cancels what depends on the task as well.
     perform devart_private.lock_with_dependents(
-        array(select a.subject_id from devart.approvals a where a.id = p_approval_id), false);
-    select a.* into v_approval from devart.approvals a where a.id = p_approval_id for update;
+        array(select a.subject_id from devart.approvals a
+              where a.id = p_approval_id and devart_private.in_project(a.project_id)),
+        false);
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and devart_private.in_project(a.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
@@ -24319,14 +27070,15 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with recursive holders (id) as (
         -- The enum begins with who may do the most.
-        select r.user_id from devart.user_roles r
-        where r.user_id = p_person and r.role <= coalesce(p_approval.eligible_role, 'supervisor')
+        select p_person
+        where devart_private.role_in(p_approval.project_id, p_person)
+            <= coalesce(p_approval.eligible_role, 'supervisor')
         union
         select d.delegator
         from holders h
         join devart.approval_delegations d on d.approval_id = p_approval.id and d.delegate = h.id
-        join devart.user_roles r on r.user_id = d.delegator
-        where r.role <= coalesce(p_approval.eligible_role, 'supervisor')
+        where devart_private.role_in(p_approval.project_id, d.delegator)
+            <= coalesce(p_approval.eligible_role, 'supervisor')
     )
     select exists (
         select from holders h
@@ -24444,8 +27196,8 @@ begin
         perform devart_private.refuse_argument(
             'delegate_to', 'The delegate already has or had a vote on this request.');
     end if;
-    insert into devart.approval_delegations (approval_id, delegator, delegate, comment)
-    values (p_approval.id, v_person, p_delegate, p_comment);
+    insert into devart.approval_delegations (approval_id, delegator, delegate, comment, project_id)
+    values (p_approval.id, v_person, p_delegate, p_comment, p_approval.project_id);
     v_objection := devart_private.objection_to_vote(p_approval, p_delegate, 'approve');
     if v_objection is not null then
         perform devart_private.refuse_argument(
@@ -24494,7 +27246,7 @@ set search_path = pg_catalog, pg_temp as $$
         select count(*) from (
             select v.voter from devart_private.votes_for(p_approval.id) v
             union
-            select r.user_id from devart.user_roles r
+            select r.user_id from devart_private.members_of(p_approval.project_id) r
             where r.role <= 'supervisor'
               -- `devart token` and the demo create this account. No user signs in with it.
               and r.user_id is distinct from devart_private.user_of('supervisor@devart.local')
@@ -24544,7 +27296,8 @@ $$;
 -- What the preconditions of a task's actions are about: what they can name. Of the services, those
 -- whose names are in them.
 --   task       id, title, priority, payload, attempt, trust, repository
---   services   by name: status, remaining_usd (null without a limit), deferred
+--   services   by name: status, deferred, remaining_usd (null without a limit, and where it would
+--              reveal the spending of other projects)
 --   now        in UTC, as 2026-12-24T18:00:00Z
 create or replace function devart_private.facts_for(p_task_id uuid, p_preconditions text[])
 returns jsonb language sql stable
@@ -24560,10 +27313,13 @@ set search_path = pg_catalog, pg_temp as $$
             select coalesce(jsonb_object_agg(s.name, jsonb_build_object(
                 'status', s.status,
                 'remaining_usd', case when s.hard_limit and s.budget_usd is not null
+                        and (not s.shared or devart_private.has_one_project())
                     then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end,
                 'deferred', coalesce(s.deferred_until > now(), false))), '{}')
             from devart.service_registry s
-            where strpos(array_to_string(p_preconditions, ' '), s.name) > 0),
+            join devart.tasks t on t.id = p_task_id
+            where strpos(array_to_string(p_preconditions, ' '), s.name) > 0
+              and devart_private.service_usable(s.id, t.project_id)),
         'now', to_char(now() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
 $$;
 
@@ -24634,9 +27390,11 @@ begin
     select t.agent_id into v_agent_id from devart.tasks t
     where t.id = (
         select a.subject_id from devart.approvals a where a.id = consume_approval.approval_id)
+      and devart_private.in_project(t.project_id)
     for no key update;
     select a.* into v_approval from devart.approvals a
-    where a.id = consume_approval.approval_id for update;
+    where a.id = consume_approval.approval_id and devart_private.in_project(a.project_id)
+    for update;
     if not found then
         perform devart_private.refuse_argument(
             'approval_id',
@@ -24671,7 +27429,7 @@ begin;
 -- Lists of approvals by status, through an index (240_task_lists.sql says why by a function).
 
 -- Ids of the approvals with this status that the caller may see, newest first: at most max_rows
--- (1 to 1000), of those before an id. Operators see all.
+-- (1 to 1000), of those before an id. Only those of the current project.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_approvals(
     status devart.approval_status, before uuid default null, max_rows int default 50
@@ -24679,15 +27437,17 @@ create or replace function devart.find_approvals(
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_before bytea := devart_private.place_before(find_approvals.before);
 begin
     perform devart_private.check_max_rows(find_approvals.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
     select a.id from devart.approvals a
     where a.status = find_approvals.status and uuid_send(a.id) < v_before
+      and a.project_id = v_project_id
     order by uuid_send(a.id) desc limit find_approvals.max_rows;
 end
 $$;
@@ -24731,7 +27491,8 @@ set search_path = pg_catalog, pg_temp as $$
      from bounds b, unnest(enum_range(null::devart.task_priority)) p,
          unnest(enum_range(null::devart.task_trust)) r cross join lateral (
          select f.* from devart.tasks f
-         where f.status = 'FAILED' and f.priority = p and f.trust = r and uuid_send(f.id) > b.after
+         where f.project_id = (select devart.current_project())
+           and f.status = 'FAILED' and f.priority = p and f.trust = r and uuid_send(f.id) > b.after
            -- Those of a run are its own matter.
            and f.template_id is null and f.finished_at > now() - interval '7 days'
            and (f.id = any (p_ids)) = p_are_in
@@ -24742,16 +27503,19 @@ set search_path = pg_catalog, pg_temp as $$
     union all
     (select r.id, 'run', w.name, r.reason, r.finished_at
      from bounds b, devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
-     where r.status = 'FAILED' and uuid_send(r.id) > b.after
+     where r.project_id = (select devart.current_project())
+       and r.status = 'FAILED' and uuid_send(r.id) > b.after
        and r.finished_at > now() - interval '7 days' and (r.id = any (p_ids)) = p_are_in
      order by uuid_send(r.id) limit p_max_rows)
     union all
     select s.id, 'schedule', s.name, s.reason, null
     from devart.schedules s
-    where not s.is_active and s.reason is not null and (s.id = any (p_ids)) = p_are_in
+    where s.project_id = (select devart.current_project())
+      and not s.is_active and s.reason is not null and (s.id = any (p_ids)) = p_are_in
     union all
     select s.id, 'stop', concat_ws(' ', s.scope, s.scope_id), s.reason, s.stopped_at
-    from devart.stops s where (s.id = any (p_ids)) = p_are_in
+    from devart_private.stops_in(devart.current_project()) s
+    where (s.id = any (p_ids)) = p_are_in
     union all
     select t.id, 'starved', t.title::text, format(
         'no online agent has the required capabilities: %s',
@@ -24761,11 +27525,13 @@ set search_path = pg_catalog, pg_temp as $$
         select w.id, w.title from devart.tasks w
         where w.status = 'TODO' and w.lane_id = l.id
         order by w.priority, w.ready_at limit 1) t
-    where l.starved_since is not null and (t.id = any (p_ids)) = p_are_in
+    where l.project_id = (select devart.current_project())
+      and l.starved_since is not null and (t.id = any (p_ids)) = p_are_in
     union all
     (select o.task_id, 'stuck', t.title::text, o.problem, o.since
      from devart_private.overdue_tasks() o join devart.tasks t on t.id = o.task_id
-     where o.task_id > p_after and (o.task_id = any (p_ids)) = p_are_in
+     where t.project_id = (select devart.current_project())
+       and o.task_id > p_after and (o.task_id = any (p_ids)) = p_are_in
      order by o.task_id limit p_max_rows)
 $$;
 
@@ -24784,7 +27550,8 @@ begin
     return query
     (select p.id, 'approval', null::text, p.summary::text, p.created_at
      from devart.approvals p
-     where p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
+     where p.project_id = (select devart.current_project())
+       and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
        and (p.id = any (v_snoozed)) = p_snoozed
      order by uuid_send(p.id) limit p_max_rows)
     union all
@@ -24841,7 +27608,7 @@ declare
     v_after uuid := coalesce(inbox.after, '00000000-0000-0000-0000-000000000000');
 begin
     perform devart_private.check_max_rows(inbox.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -24912,7 +27679,8 @@ declare
     v_task devart.tasks;
 begin
     perform devart_private.require_supervisor('tasks');
-    select t.* into v_task from devart.tasks t where t.id = acknowledge_failure.task_id;
+    select t.* into v_task from devart.tasks t
+    where t.id = acknowledge_failure.task_id and devart_private.in_project(t.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', acknowledge_failure.task_id), 'P0002');
@@ -25230,29 +27998,46 @@ returns table (id uuid, acted_at timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select i.id, i.acted_at from devart_private.involved_in_task(p_approval) i
     union all
-    select b.scope_id, 'infinity' from devart.budgets b
+    select b.user_id, 'infinity' from devart.budgets b
     where b.scope = 'user' and b.id = any (devart_private.budgets_of(null, p_approval.subject_id))
 $$;
 
+drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
+
 -- Raises each hard limit that stands in the way of p_wait by what is missing, as people approved:
 -- in this window, as the next one has its own money. They are locked. (Who may approve is decided
--- in 421_approval_deciders.sql.)
-create or replace function devart_private.raise_budgets_for(p_wait devart_private.budget_waits)
+-- in 421_approval_deciders.sql.) Errors: 42501 a limit of the installation needs an admin's vote.
+create or replace function devart_private.raise_budgets_for(
+    p_wait devart_private.budget_waits, p_approval_id uuid
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_raise record;
+    v_is_one_of_several constant boolean := not devart_private.has_one_project();
 begin
     for v_raise in
-        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd
+        select b.id, b.spent_usd + b.held_usd + p_wait.needed_usd - b.budget_usd as usd,
+               b.scope = 'project' or b.scope = 'total' and v_is_one_of_several as needs_admin
         from devart.budgets b
         where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
           and b.hard_limit
         union all
         -- A suspension ends only with room for more than nothing.
-        select s.id, s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd
+        select s.id,
+               s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd,
+               s.shared and v_is_one_of_several
         from devart.service_registry s where s.id = p_wait.service_id and s.hard_limit
     loop
+        if v_raise.usd > 0 and v_raise.needs_admin and not exists (
+            select from devart_private.votes_for(p_approval_id) v
+            -- The nil UUID is an operator.
+            where v.voter = '00000000-0000-0000-0000-000000000000'
+               or devart_private.role_in(devart.default_project(), v.voter) = 'admin'
+        ) then
+            perform devart_private.refuse_installation_limit(
+                'raise the budget of the ' || devart_private.limit_name(v_raise.id));
+        end if;
         perform devart_private.raise_for_task(
             v_raise.id, p_wait.task_id, v_raise.usd, p_wait.needed_usd);
     end loop;
@@ -25319,7 +28104,7 @@ begin
             greatest((p_approval.detail ->> 'needed_usd')::numeric - v_wait.needed_usd, 0);
         v_wait.needed_usd := v_wait.needed_usd + v_headroom_usd;
         v_wait.call_usd := v_wait.call_usd + v_headroom_usd;
-        perform devart_private.raise_budgets_for(v_wait);
+        perform devart_private.raise_budgets_for(v_wait, p_approval.id);
     end if;
     if v_wait.needed_usd > coalesce(v_wait.call_usd, -1) then
         perform devart_private.grant_money(
@@ -25695,6 +28480,7 @@ returns devart.approval_grants language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_grant devart.approval_grants;
+    v_project_id uuid := devart.current_project();
 begin
     perform devart_private.require_supervisor('people');
     if request_grant.subject is null or devart_private.has_own_handlers(request_grant.subject) then
@@ -25719,13 +28505,15 @@ begin
     perform devart_private.check_length('reason', request_grant.reason, 1000);
     if request_grant.agent_id is not null then
         perform devart_private.require_agent(request_grant.agent_id);
+        v_project_id := a.project_id from devart.agents a where a.id = request_grant.agent_id;
     end if;
+    perform devart_private.require_active_project(v_project_id);
     insert into devart.approval_grants as g (
-        subject, pattern, max_uses, expires_at, max_usd, agent_id, reason, requested_by
+        subject, pattern, max_uses, expires_at, max_usd, agent_id, reason, requested_by, project_id
     ) values (
         request_grant.subject, request_grant.pattern, request_grant.max_uses,
         request_grant.expires_at, devart.round_up_usd(request_grant.max_usd),
-        request_grant.agent_id, request_grant.reason, devart.my_id()
+        request_grant.agent_id, request_grant.reason, devart.my_id(), v_project_id
     )
     returning g.* into v_grant;
     perform devart_private.ask_for_grant(v_grant);
@@ -25759,9 +28547,11 @@ begin
     perform devart_private.require_supervisor('people');
     -- The approval first, as for whoever decides it.
     perform a.id from devart.approvals a
-    where a.subject = 'grant' and a.subject_id = end_grant.grant_id for update;
+    where a.subject = 'grant' and a.subject_id = end_grant.grant_id
+      and devart_private.in_project(a.project_id) for update;
     select g.ended_at is null into v_is_open from devart.approval_grants g
-    where g.id = end_grant.grant_id for update;
+    where g.id = end_grant.grant_id
+      and devart_private.in_project(g.project_id) for update;
     if not found then
         perform devart_private.refuse_argument(
             'grant_id', format('No grant has the id %s.', end_grant.grant_id), 'P0002');
@@ -25810,6 +28600,8 @@ begin
         where g.subject = p_question.subject and g.expires_at > now()
           and g.granted_at is not null and g.ended_at is null and g.uses < g.max_uses
           and (g.agent_id is null or g.agent_id = p_agent_id)
+          and g.project_id = (
+              select t.project_id from devart.tasks t where t.id = p_question.subject_id)
           and v_text ~ devart_private.pattern_as_regexp(g.pattern)
         order by g.expires_at
         limit 20
@@ -26171,9 +28963,12 @@ begin
     if confirm_step.result is not null then
         perform devart_private.check_json(confirm_step.result, 'result', 1048576);
     end if;
-    perform t.id from devart.tasks t where t.id = confirm_step.task_id for no key update;
-    select s.* into v_step from devart.task_steps s
-    where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
+    perform t.id from devart.tasks t
+    where t.id = confirm_step.task_id and devart_private.in_project(t.project_id) for no key update;
+    if found then
+        select s.* into v_step from devart.task_steps s
+        where s.task_id = confirm_step.task_id and s.key = confirm_step.key;
+    end if;
     if not found then
         perform devart_private.refuse_argument(
             'key', 'The task has no step with this key.', 'P0002');
@@ -26341,6 +29136,8 @@ begin
     end if;
     return jsonb_build_object(
         'subject', p_approval.subject, 'subject_id', p_approval.subject_id,
+        'project', (select nullif(p.name, 'default') from devart.projects p
+                    where p.id = p_approval.project_id),
         'status', v_status, 'is_open', v_status = 'PENDING',
         'state', format('%s %s', v_status, v_votes),
         'quorum', p_approval.quorum, 'votes', v_votes,
@@ -26391,7 +29188,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('approval_requested', p_approval.id::text, jsonb_build_object(
         'approval_id', p_approval.id, 'subject', p_approval.subject,
         'subject_id', p_approval.subject_id, 'requested_by', p_approval.requested_by,
-        'expires_at', p_approval.expires_at))
+        'expires_at', p_approval.expires_at), p_approval.project_id)
 $$;
 
 create or replace function devart_private.approvals_after_insert()
@@ -26437,7 +29234,7 @@ end
 $$;
 
 -- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
--- time, of all of them in one alert. Returns whether they are now.
+-- time, of all of them in one alert per project. Returns whether they are now.
 create or replace function devart_private.remind_of_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -26459,14 +29256,65 @@ begin
     ) then
         return 0;
     end if;
-    perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
-        'waiting', (select count(*) from (
-            select from devart.approvals a where a.status = 'PENDING' limit 1000) w),
-        'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
-        'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
-        'is_from_outside', devart.approval_trust(v_oldest) = 'external'));
+    for v_oldest in
+        select o.* from devart.projects p
+        cross join lateral (
+            select a.* from devart.approvals a where a.project_id = p.id and a.status = 'PENDING'
+            order by uuid_send(a.id) limit 1) o
+        where o.created_at <= now() - v_pause
+    loop
+        perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
+            'waiting', (select count(*) from (
+                select from devart.approvals a
+                where a.project_id = v_oldest.project_id and a.status = 'PENDING' limit 1000) w),
+            'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
+            'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
+            'is_from_outside', devart.approval_trust(v_oldest) = 'external'), v_oldest.project_id);
+    end loop;
     update devart_private.maintenance m set approvals_reminded_at = now() where m.only_row;
     return 1;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/447_approval_chat_votes.sql ----
+
+begin;
+-- Votes from Telegram and Slack.
+
+-- Votes as a linked user, in the approval's project. A chat cannot approve a request that it does
+-- not show in full. Errors: 55000 for that, and those of decide_approval.
+create or replace function devart_private.decide_from_chat(
+    p_user_id uuid, p_approval devart.approvals, p_decision text, p_comment text,
+    p_delegate_to uuid default null
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_decided jsonb;
+begin
+    if p_decision = 'approve'
+       and not (devart_private.approval_in_words(p_approval) ->> 'is_whole')::boolean then
+        raise exception using errcode = '55000', message = format(
+            'the request is not shown in full here: review it with devart inbox %s, and '
+            'approve there', p_approval.id);
+    end if;
+    -- Also for "default", since the user's home project may be another one.
+    perform set_config('devart.project', p.name, true)
+    from devart.projects p where p.id = p_approval.project_id;
+    v_decided := devart_private.as_person(p_user_id, $sql$
+        select jsonb_build_object(
+            'status', d.status, 'quorum', d.quorum, 'decision', $1 ->> 'decision')
+        from devart.decide_approval(
+            ($1 ->> 'approval_id')::uuid, $1 ->> 'decision', $1 ->> 'comment',
+            delegate_to => ($1 ->> 'delegate_to')::uuid) d
+        $sql$, jsonb_build_object(
+            'approval_id', p_approval.id, 'decision', p_decision, 'comment', p_comment,
+            'delegate_to', p_delegate_to));
+    -- In a statement of its own, which sees the vote.
+    return v_decided || jsonb_build_object('votes', (
+        select count(*) from devart_private.votes_for(p_approval.id)));
 end
 $$;
 reset role;
@@ -26487,7 +29335,7 @@ from devart.tool_servers s
 join devart.server_tools t on t.server_id = s.id
 left join lateral (
     select u.action, u.pattern from devart.tool_rules u
-    where s.name || '/' || t.name
+    where u.project_id = (select devart.current_project()) and s.name || '/' || t.name
         like replace(replace(replace(u.pattern, '%', ' %'), '_', ' _'), '*', '%') escape ' '
     order by strpos(split_part(u.pattern, '/', 2), '*') = 0 desc,
         char_length(replace(split_part(u.pattern, '/', 2), '*', '')) desc,
@@ -26496,7 +29344,20 @@ left join lateral (
     limit 1
 ) r on true;
 
--- Adds a rule, or changes the action of the rule with this pattern.
+-- Errors: 22023.
+create or replace function devart_private.check_tool_pattern(p_field text, p_pattern text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_length(p_field, p_pattern, 200);
+    if coalesce(p_pattern, '') !~ '^[A-Za-z0-9_.*-]+/[^[:space:]]+$' then
+        perform devart_private.refuse_argument(
+            p_field, 'must have the form SERVER/TOOL, such as github/create_*');
+    end if;
+end
+$$;
+
+-- Adds a rule to the current project, or changes the action of the rule with this pattern.
 -- Errors: 22023 an invalid pattern or action, 42501 not an admin.
 create or replace function devart.set_tool_rule(pattern text, action text)
 returns devart.tool_rules language plpgsql security definer
@@ -26505,11 +29366,7 @@ declare
     v_rule devart.tool_rules;
 begin
     perform devart_private.require_admin('people');
-    perform devart_private.check_length('pattern', set_tool_rule.pattern, 200);
-    if coalesce(set_tool_rule.pattern, '') !~ '^[A-Za-z0-9_.*-]+/[^[:space:]]+$' then
-        perform devart_private.refuse_argument(
-            'pattern', 'must have the form SERVER/TOOL, such as github/create_*');
-    end if;
+    perform devart_private.check_tool_pattern('pattern', set_tool_rule.pattern);
     if coalesce(set_tool_rule.action, '') not in ('allow', 'ask', 'deny') then
         perform devart_private.refuse_argument('action', 'must be allow, ask or deny');
     end if;
@@ -26527,7 +29384,8 @@ returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_admin('people');
-    delete from devart.tool_rules r where r.id = delete_tool_rule.rule_id;
+    delete from devart.tool_rules r
+    where r.id = delete_tool_rule.rule_id and devart_private.in_project(r.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'rule_id', format('No tool rule has the id %s.', delete_tool_rule.rule_id), 'P0002');
@@ -26555,10 +29413,7 @@ begin
     if v_id is not null then
         return v_id;
     end if;
-    insert into devart.service_registry (name, description)
-    values ('mcp:' || p_name, 'Tool server')
-    on conflict on constraint service_registry_name_key do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = 'mcp:' || p_name;
+    v_id := devart_private.shared_service('mcp:' || p_name, 'Tool server');
     if not devart_private.has_prices(v_id, '{"call": 1}') then
         perform devart_private.as_devart(
             'select to_jsonb(devart.set_service_price(($1 ->> 0)::uuid, ''call'', 0))',
@@ -26600,6 +29455,38 @@ begin
 end
 $$;
 
+-- Why a gateway key may not call a tool that its project allows, or null. p_role is its owner's.
+create or replace function devart_private.key_tool_refusal(
+    p_tools text[], p_role devart.app_role, p_tool text, p_effect devart.step_effect
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case
+        when not devart_private.is_listed(p_tool, p_tools) then 'this key may not call it.'
+        when p_role = 'viewer' and p_effect <> 'pure'
+            then 'a viewer''s key may call only read-only tools.' end;
+end
+$$;
+
+-- p_names without the servers that are limited to other projects; null if the caller's key is not
+-- valid. The first three arguments are those of gateway_caller.
+create or replace function devart_private.gateway_tool_servers(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_names text[]
+)
+returns text[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).project_id;
+begin
+    return case when v_project_id is not null then array(
+        select n.name from unnest(p_names) as n (name)
+        left join devart.tool_servers s on s.name = n.name
+        where s.id is null or devart_private.service_usable(s.id, v_project_id)
+        order by n.name) end;
+end
+$$;
+
 -- The names of the server's tools that the caller may use; null if its key is not valid. The first
 -- three arguments are those of gateway_caller. Only a task can wait for approval.
 create or replace function devart_private.gateway_tools(
@@ -26607,14 +29494,21 @@ create or replace function devart_private.gateway_tools(
 )
 returns text[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
 begin
-    if (devart_private.gateway_caller(p_task_id, p_key_id, p_secret)).agent_id is null then
+    if v_caller.project_id is null then
         return null;
+    elsif devart_private.archive_refusal(v_caller.project_id, v_caller.agent_id) is not null then
+        return '{}';
     end if;
+    perform devart_private.enter_project(v_caller.project_id);
     return array(
-        select t.name from devart.tools t
-        where t.server = p_server
-          and (t.action = 'allow' or t.action = 'ask' and p_task_id is not null));
+        select t.name from devart.tools t join devart.tool_servers s on s.name = t.server
+        where t.server = p_server and devart_private.service_usable(s.id, v_caller.project_id)
+          and (t.action = 'allow' or t.action = 'ask' and p_task_id is not null)
+          and devart_private.key_tool_refusal(
+              v_caller.tools, v_caller.role, p_server || '/' || t.name, t.effect) is null);
 end
 $$;
 reset role;
@@ -26661,7 +29555,7 @@ begin
     p_call.abandoned := false;
     p_call.created_at := clock_timestamp();
     p_call.finished_at := case when p_outcome <> 'running' then p_call.created_at end;
-    if p_call.replay_of is not null
+    if p_call.replay_of is not null or not devart_private.key_stores_prompts(p_call.key_id)
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;
@@ -26748,6 +29642,7 @@ begin
             '%s %s [cut: the console shows all arguments; SHA-256 %s]', v_name,
             left(p_call.arguments, 60000), encode(sha256(v_request.action), 'hex')), 'UTF8');
     end if;
+    v_request.project_id := p_call.project_id;
     v_request.subject := 'command';
     v_request.subject_id := p_call.task_id;
     v_request.digest := sha256(v_request.action);
@@ -27066,7 +29961,8 @@ begin
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
     end if;
-    select t.id, t.agent_id, t.retry_count into v_call.task_id, v_call.agent_id, v_call.retry_count
+    select t.id, t.agent_id, t.retry_count, t.project_id
+    into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
     v_call.tool := tool;
     v_call.arguments := arguments;
@@ -27177,7 +30073,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_hold jsonb := devart_private.reserve_model_call(
         p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
-        0, 1, p_hold_seconds);
+        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
@@ -27200,7 +30096,7 @@ begin
 end
 $$;
 
--- Decides about a call. The first three arguments are those of gateway_caller. p_state has
+-- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one) and awaited_id (the call_id of an earlier verdict running).
 --
@@ -27223,12 +30119,19 @@ declare
     v_decision jsonb := '{"verdict": "run"}';
     v_problem text;
 begin
-    if v_caller.agent_id is null then
+    if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
     end if;
+    perform devart_private.enter_project(v_caller.project_id),
+        devart_private.note_key_use(v_caller.key_id);
     select s.id, s.untrusted, s.replay, t.effect, t.action into v_tool
     from devart.tools t join devart.tool_servers s on s.name = t.server
-    where t.server = p_server and t.name = p_tool;
+    where t.server = p_server and t.name = p_tool
+      and devart_private.service_usable(s.id, v_caller.project_id);
+    v_call.project_id := v_caller.project_id;
+    v_call.key_id := v_caller.key_id;
+    v_call.user_id := v_caller.user_id;
+    v_call.tags := nullif(p_state -> 'tags', '{}');
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -27243,12 +30146,21 @@ begin
         when v_tool.id is null then format('the server %s has no such tool.', p_server)
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
-            then 'it needs approval, and only a task can wait for that. Use a task''s gateway key.'
+            then 'it needs approval, and only a task can wait for that. Use a task''s token.'
         when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+    v_problem := coalesce(
+        devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
+        v_caller.refusal || '.', v_problem,
+        devart_private.key_tool_refusal(
+            v_caller.tools, v_caller.role, p_server || '/' || p_tool, v_tool.effect));
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
         -- The server's tools may not have been reported yet.
-        return '{"verdict": "connect"}';
-    elsif v_problem is not null then
+        if devart_private.gateway_tool_servers(p_task_id, p_key_id, p_secret, array[p_server])
+            <> '{}' then
+            return '{"verdict": "connect"}';
+        end if;
+    end if;
+    if v_problem is not null then
         return devart_private.record_tool_call(v_call, 'refused', 'refused',
             format('The tool %s did not run: %s', v_call.tool, v_problem));
     end if;
@@ -27321,7 +30233,9 @@ begin
     -- A call that can safely run again needs no user, so its error is replayed like any other.
     set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
                        else p_outcome end,
-        result = case when c.arguments is not null then p_result end, error = left(p_error, 10000),
+        result = case when c.arguments is not null then p_result end,
+        error = case when c.key_id is not null and c.arguments is null and p_outcome = 'failed'
+            then 'The tool returned an error, which is not stored.' else left(p_error, 10000) end,
         abandoned = p_abandoned and p_outcome <> 'unknown', cost_usd = v_cost_usd,
         finished_at = clock_timestamp()
     where c.id = p_id and c.outcome in ('running', 'unknown')
@@ -27478,14 +30392,27 @@ set search_path = pg_catalog, pg_temp as $$
     select sha256(convert_to(p_text, 'UTF8'))
 $$;
 
+-- The key of a text's vector. Projects share no vectors: a hit would reveal that another project
+-- has the same text. No text contains a zero byte, so the two forms cannot collide.
+create or replace function devart_private.embedding_digest(p_project_id uuid, p_text text)
+returns bytea language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(
+        case when p_project_id = devart.default_project() then ''
+            else decode('00', 'hex') || uuid_send(p_project_id) end
+        || convert_to(p_text, 'UTF8'))
+$$;
+
+drop function if exists devart_private.passage_digest(text, text, text);
+
 -- By what it is told whether a passage has a vector already. Titles say a good part of what a short
 -- text means. A long one means the same under any, and is not paid again for another.
 create or replace function devart_private.passage_digest(
-    p_title text, p_headings text, p_content text
+    p_project_id uuid, p_title text, p_headings text, p_content text
 )
 returns bytea language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.text_digest(case
+    select devart_private.embedding_digest(p_project_id, case
         when char_length(p_content) < 400
             then devart_private.passage_text(p_title, p_headings, p_content)
         else p_content end)
@@ -27540,12 +30467,13 @@ create or replace function devart_private.document_like(
 returns devart.knowledge_base language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_found devart.knowledge_base;
 begin
     perform devart_private.take_lock(hashtextextended(
-        'devart knowledge ' || coalesce(p_source, encode(p_digest, 'hex')), 0));
+        'devart knowledge ' || v_project_id || coalesce(p_source, encode(p_digest, 'hex')), 0));
     select k.* into v_found from devart.knowledge_base k
-    where k.chunk_of is null
+    where k.project_id = v_project_id and k.chunk_of is null
       and (k.source = p_source
            or p_source is null and k.source is null and k.content_sha256 = p_digest
               and k.title = p_title)
@@ -27569,6 +30497,7 @@ create or replace function devart.add_knowledge(
 returns devart.knowledge_base language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_digest bytea := devart_private.text_digest(add_knowledge.content);
     v_before devart.knowledge_base;
     v_document devart.knowledge_base;
@@ -27578,6 +30507,7 @@ declare
     v_old_texts bytea[];
 begin
     perform devart_private.require_supervisor('knowledge');
+    perform devart_private.require_active_project(v_project_id);
     perform devart_private.check_document(
         add_knowledge.title, add_knowledge.content, add_knowledge.metadata, add_knowledge.source,
         add_knowledge.trust);
@@ -27592,7 +30522,7 @@ begin
         select count(*) > 1 from devart_private.split_document(add_knowledge.content));
     if not v_is_long then
         v_input := devart_private.passage_digest(
-            add_knowledge.title, '', add_knowledge.content);
+            v_project_id, add_knowledge.title, '', add_knowledge.content);
     end if;
     if v_before.id is null then
         insert into devart.knowledge_base (
@@ -27622,11 +30552,12 @@ begin
         returning k.* into v_document;
     end if;
     -- Agents act on what documents say, so it counts who wrote them.
-    insert into devart.audit_log (actor, action, table_name, row_id, before, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (
         devart_private.actor(), case when v_before.id is null then 'insert' else 'update' end,
         'knowledge_base', v_document.id::text, devart_private.audited_document(v_before),
-        devart_private.audited_document(v_document));
+        devart_private.audited_document(v_document),
+        v_document.project_id);
     if v_is_long then
         perform devart_private.add_passages(v_document);
     end if;
@@ -27649,11 +30580,12 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.knowledge_base (
         title, content, metadata, trust, content_sha256, chunk_of, position, headings,
-        input_sha256, created_by)
+        input_sha256, created_by, project_id)
     select p_document.title, s.content, p_document.metadata, p_document.trust,
         devart_private.text_digest(s.content), p_document.id, s.position - 1, s.headings,
-        devart_private.passage_digest(p_document.title, s.headings, s.content),
-        p_document.created_by
+        devart_private.passage_digest(
+            p_document.project_id, p_document.title, s.headings, s.content),
+        p_document.created_by, p_document.project_id
     from devart_private.split_document(p_document.content)
         with ordinality as s (headings, content, position)
 $$;
@@ -27704,6 +30636,7 @@ begin
     perform devart_private.require_supervisor('knowledge');
     select k.* into v_document from devart.knowledge_base k
     where k.id = delete_knowledge.document_id and k.chunk_of is null
+      and devart_private.in_project(k.project_id)
     for update;
     if not found then
         return false;
@@ -27713,10 +30646,11 @@ begin
         where r.document_id = v_document.id);
     delete from devart.knowledge_base k where k.id = v_document.id;
     perform devart_private.forget_texts(v_texts);
-    insert into devart.audit_log (actor, action, table_name, row_id, before)
+    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
     values (
         devart_private.actor(), 'delete', 'knowledge_base', v_document.id::text,
-        devart_private.audited_document(v_document));
+        devart_private.audited_document(v_document),
+        v_document.project_id);
     return true;
 end
 $$;
@@ -27824,6 +30758,13 @@ begin;
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().
 
+-- The projects for which nothing is sent to a paid model at present.
+create or replace function devart_private.embedding_paused_in()
+returns setof uuid language sql stable rows 5
+set search_path = pg_catalog, pg_temp as $$
+    select p.project_id from devart_private.embedding_pauses p where p.until > now()
+$$;
+
 -- Tells the bridge that there is work.
 create or replace function devart_private.call_embedder(p_queries boolean)
 returns void language sql
@@ -27882,9 +30823,9 @@ begin
     end if;
     -- On conflict the row is locked: a vector that somebody stores at this moment is seen below, or
     -- given by them.
-    insert into devart_private.embeddings as e (input_sha256, model, input)
+    insert into devart_private.embeddings as e (input_sha256, model, input, project_id)
     select distinct on (k.input_sha256) k.input_sha256, v_model,
-        devart_private.passage_text(k.title, k.headings, k.content)
+        devart_private.passage_text(k.title, k.headings, k.content), k.project_id
     from devart.knowledge_base k
     where k.id = any (p_ids) and k.position is not null
       and k.embedding_model is distinct from v_model
@@ -27917,10 +30858,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid;
 begin
-    insert into devart.service_registry (name, description, budget_usd, period)
-    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month')
+    insert into devart.service_registry (name, description, budget_usd, period, shared)
+    values (p_name, 'Embeddings of knowledge base documents and search queries.', 10, 'month', true)
     on conflict (name) do nothing;
-    select s.id into v_id from devart.service_registry s where s.name = p_name;
+    v_id := devart_private.shared_service(p_name);
     if not exists (
         select from devart.service_prices p where p.service_id = v_id and p.unit = 'input_token'
     ) then
@@ -27984,9 +30925,44 @@ begin
 end
 $$;
 
+-- Reserves money for a batch in a project, and answers as reserve_charge does. A refusal that does
+-- not apply to other projects has the scope "project".
+create or replace function devart_private.reserve_for_embedding(
+    p_service_id uuid, p_tokens bigint, p_project_id uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_previous uuid;
+    v_answer jsonb;
+begin
+    if devart_private.is_archived(p_project_id)
+       or not devart_private.service_usable(p_service_id, p_project_id) then
+        return '{"admitted": false, "scope": "project"}';
+    end if;
+    v_previous := devart_private.enter_project(p_project_id);
+    v_answer := devart_private.as_devart(
+        'select devart.reserve_charge(
+            ($1 ->> ''service_id'')::uuid, usage => $1 -> ''usage'', ttl => ''15 minutes'')',
+        jsonb_build_object(
+            'service_id', p_service_id,
+            'usage', jsonb_build_object('input_token', p_tokens)));
+    perform devart_private.enter_project(v_previous);
+    if v_answer ->> 'code' in ('stopped', 'paused')
+       and exists (select from devart.stops s where s.project_id = p_project_id) then
+        return v_answer || '{"scope": "project"}';
+    end if;
+    return v_answer;
+end
+$$;
+
+drop function if exists devart_private.hold_for_embedding(text, bigint);
+
 -- Holds money for a batch; null for a model that costs nothing. After a refusal nothing that costs
--- money is tried for a moment.
-create or replace function devart_private.hold_for_embedding(p_model text, p_tokens bigint)
+-- money is tried for a moment, in this project or in all.
+create or replace function devart_private.hold_for_embedding(
+    p_model text, p_tokens bigint, p_project_id uuid
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -27997,13 +30973,14 @@ begin
     if p_model = any (v_embedder.free_models) or v_embedder.service_id is null then
         return null;
     end if;
-    v_answer := devart_private.as_devart(
-        'select devart.reserve_charge(
-            ($1 ->> ''service_id'')::uuid, usage => $1 -> ''usage'', ttl => ''15 minutes'')',
-        jsonb_build_object(
-            'service_id', v_embedder.service_id,
-            'usage', jsonb_build_object('input_token', p_tokens)));
-    if not (v_answer ->> 'admitted')::boolean then
+    v_answer := devart_private.reserve_for_embedding(v_embedder.service_id, p_tokens, p_project_id);
+    if (v_answer ->> 'admitted')::boolean then
+        return v_answer;
+    elsif v_answer ->> 'scope' = 'project' then
+        insert into devart_private.embedding_pauses (project_id, until)
+        values (p_project_id, now() + interval '30 seconds')
+        on conflict (project_id) do update set until = excluded.until;
+    else
         update devart_private.embedder s
         -- Not for longer: people may raise the budget, or end a deferral.
         set paused_until = now() + interval '30 seconds'
@@ -28070,7 +31047,8 @@ begin
         select e.* into v_first from devart_private.embeddings e
         where e.embedding is null and e.is_query = claim_embeddings.queries and e.due_at <= now()
           and (v_embedder.models is null or e.model = any (v_embedder.models))
-          and (e.model = any (v_embedder.free_models) or v_embedder.paused_until <= now())
+          and (e.model = any (v_embedder.free_models) or v_embedder.paused_until <= now()
+               and e.project_id not in (select devart_private.embedding_paused_in()))
         order by e.due_at limit 1
         for no key update skip locked;
         if not found then
@@ -28084,6 +31062,7 @@ begin
                 where e.embedding is null and e.is_query = claim_embeddings.queries
                   and e.due_at <= now() and e.model = v_first.model
                   and e.failures <= v_first.failures and e.hold_ids is null
+                  and e.project_id = v_first.project_id
                 order by e.due_at
                 limit greatest(claim_embeddings.max_inputs >> 2 * least(v_first.failures, 10), 1)
                 for no key update skip locked);
@@ -28103,8 +31082,13 @@ begin
         from devart_private.embeddings e
         where e.input_sha256 = any (v_digests) and e.model = v_first.model;
     end loop;
-    v_hold := devart_private.hold_for_embedding(v_first.model, v_tokens);
+    v_hold := devart_private.hold_for_embedding(v_first.model, v_tokens, v_first.project_id);
     if not coalesce((v_hold ->> 'admitted')::boolean, true) then
+        if v_hold ->> 'scope' = 'project' then
+            -- Other projects continue in a new transaction, since this one has locked budgets.
+            perform devart_private.call_embedder(claim_embeddings.queries);
+            return null;
+        end if;
         return jsonb_build_object('refused', coalesce(v_hold ->> 'reason', 'no money'));
     end if;
     if v_hold is not null then
@@ -28317,6 +31301,7 @@ begin
         select from devart_private.embeddings e
         where e.embedding is null and not e.is_query and e.due_at < 'infinity'
           and e.model = v_embedder.model
+          and e.project_id not in (select devart_private.embedding_paused_in())
     ) then
         return 0;
     end if;
@@ -28326,8 +31311,9 @@ begin
         where k.status = 'PENDING' and k.position is null limit p_limit));
     v_ids := array(
         select k.id from devart.knowledge_base k
-        where k.status = 'PENDING' and k.position is not null
-           or k.embedding_model < v_embedder.model or k.embedding_model > v_embedder.model
+        where (k.status = 'PENDING' and k.position is not null
+               or k.embedding_model < v_embedder.model or k.embedding_model > v_embedder.model)
+          and k.project_id not in (select devart_private.embedding_paused_in())
         limit p_limit
         for no key update skip locked);
     -- Also why there is none: what was refused is not asked for again, and leaves the old model.
@@ -28353,7 +31339,8 @@ begin
         select from devart_private.embeddings e, devart_private.embedder s
         where e.embedding is null and e.is_query = q.are_queries and e.due_at <= now()
           and (s.models is null or e.model = any (s.models))
-          and (e.model = any (s.free_models) or s.paused_until <= now())
+          and (e.model = any (s.free_models) or s.paused_until <= now()
+               and e.project_id not in (select devart_private.embedding_paused_in()))
     ) and not exists (
         select from devart_private.outbox o
         where o.topic = 'openai.embedding' and o.buried_at is null);
@@ -28479,7 +31466,7 @@ $$;
 -- that knowledge_base.embedding_model names; embedding_model: only vectors of this one. model: the
 -- one that made the passage's vector.
 -- As many come as may be seen: the index goes on until it has found them and, if that was not
--- enough, or there are few passages, all are compared.
+-- enough, or the project has few passages, all are compared.
 -- Without sorting, as long as an index has the order: Postgres takes comparing all for cheap, since
 -- it does not count that vectors lie outside of their rows. Planned once for all arguments, as that
 -- takes a good part of a search.
@@ -28509,9 +31496,11 @@ returns table (
 )
 language plpgsql stable rows 50
 set search_path = pg_catalog, pg_temp set enable_sort = off set jit = off
+set enable_seqscan = off
 set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_column
 declare
+    v_project_id uuid := devart.current_project();
     v_ids uuid[] := '{}';
 begin
     if match_count is null or match_count not between 1 and 1000 then
@@ -28519,7 +31508,14 @@ begin
             using errcode = '22023', detail = '{"field": "match_count"}';
     end if;
     if (select c.reltuples >= 20000 from pg_class c
-        where c.oid = 'devart.knowledge_base'::regclass) then
+        where c.oid = 'devart.knowledge_base'::regclass)
+       -- The index holds all projects, and is slow and inexact for a small one. "default" skips
+       -- the count, so that an installation with one project does not pay for it.
+       and (v_project_id = devart.default_project() or (
+            select true from devart.knowledge_base k
+            where k.project_id = v_project_id and k.embedding_model is not null
+            order by k.embedding_model offset 1000 limit 1))
+    then
         -- The first comparison loads pgvector with its settings. From 0.8 on the index goes on.
         perform query_embedding operator(%1$I.<=>) query_embedding;
         perform set_config(c.name, c.value, true)
@@ -28530,7 +31526,8 @@ begin
         where current_setting(c.name, true) is not null;
         v_ids := array(
             select k.id from devart.knowledge_base k
-            where k.embedding is not null and k.metadata @> match_knowledge.filter
+            where k.project_id = v_project_id
+              and k.embedding is not null and k.metadata @> match_knowledge.filter
               and (match_knowledge.embedding_model is null
                    or k.embedding_model = match_knowledge.embedding_model)
             order by k.embedding operator(%1$I.<=>) match_knowledge.query_embedding
@@ -28540,7 +31537,8 @@ begin
         -- Plus 0: no index has that.
         v_ids := array(
             select k.id from devart.knowledge_base k
-            where k.embedding is not null and k.metadata @> match_knowledge.filter
+            where k.project_id = v_project_id
+              and k.embedding is not null and k.metadata @> match_knowledge.filter
               and (match_knowledge.embedding_model is null
                    or k.embedding_model = match_knowledge.embedding_model)
             order by (k.embedding operator(%1$I.<=>) match_knowledge.query_embedding) + 0, k.id
@@ -28573,6 +31571,7 @@ returns table (id uuid, score float8) language plpgsql stable security definer r
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 #variable_conflict use_column
 declare
+    v_project_id uuid := devart.current_project();
     v_words tsquery[];
     v_weights float8[];
     v_found tsquery;
@@ -28593,7 +31592,8 @@ begin
         select q.word,
             (select count(*) from (
                 select from devart.knowledge_base k
-                where k.search @@ q.word and k.position is not null limit 5001) n) as passages
+                where k.project_id = v_project_id
+                  and k.search @@ q.word and k.position is not null limit 5001) n) as passages
         from unnest(devart.search_terms(query)) l (lexeme)
         cross join lateral (
             select ('''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''')::tsquery
@@ -28608,7 +31608,8 @@ begin
             select sum(w.weight * ts_rank(k.search, w.word))
             from unnest(v_words, v_weights) w (word, weight)) as score
         from devart.knowledge_base k
-        where k.search @@ coalesce(v_found, v_words[1]) and k.position is not null
+        where k.project_id = v_project_id
+          and k.search @@ coalesce(v_found, v_words[1]) and k.position is not null
           and k.metadata @> filter
         limit 50000
     ) r;
@@ -28623,17 +31624,19 @@ begin
 end
 $$;
 
--- The models that passages have vectors of: one, or two while a new one takes over.
+-- The embedding models of the current project: one, or two while a new one takes over.
 create or replace function devart_private.knowledge_models()
 returns setof text language sql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
     with recursive models (model) as (
         (select k.embedding_model from devart.knowledge_base k
-         where k.embedding_model is not null order by k.embedding_model limit 1)
+         where k.project_id = (select devart.current_project())
+           and k.embedding_model is not null order by k.embedding_model limit 1)
         union all
         select (
             select k.embedding_model from devart.knowledge_base k
-            where k.embedding_model > m.model order by k.embedding_model limit 1)
+            where k.project_id = (select devart.current_project())
+              and k.embedding_model > m.model order by k.embedding_model limit 1)
         from models m where m.model is not null
     )
     select m.model from models m where m.model is not null
@@ -28643,7 +31646,7 @@ $$;
 create or replace function devart_private.may_search()
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.sees_all()
+    select devart_private.sees_project(devart.current_project())
         or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
 $$;
 
@@ -28655,7 +31658,8 @@ create or replace function devart.prepare_search(query text)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
-    v_digest bytea := devart_private.text_digest(btrim(prepare_search.query));
+    v_project_id uuid := devart.current_project();
+    v_digest bytea := devart_private.embedding_digest(v_project_id, btrim(prepare_search.query));
     v_missing text[];
 begin
     if prepare_search.query is null or prepare_search.query !~ '\S' then
@@ -28668,7 +31672,9 @@ begin
     v_missing := array(
         select m from devart_private.knowledge_models() m, devart_private.embedder s
         where (s.models is null or m = any (s.models))
-          and (m = any (s.free_models) or s.paused_until <= now()) and not exists (
+          and (m = any (s.free_models) or s.paused_until <= now()
+               and v_project_id not in (select devart_private.embedding_paused_in()))
+          and not exists (
             select from devart_private.embeddings e
             where e.input_sha256 = v_digest and e.model = m
               -- Or it was refused.
@@ -28678,9 +31684,10 @@ begin
     if v_missing <> '{}' and not current_setting('transaction_read_only')::boolean
        and (select count(*) from (
                 select from devart_private.embeddings e
-                where e.is_query and e.embedding is null limit 1000) n) < 1000 then
-        insert into devart_private.embeddings (input_sha256, model, input, is_query)
-        select v_digest, m, btrim(prepare_search.query), true from unnest(v_missing) m
+                where e.is_query and e.embedding is null and e.project_id = v_project_id
+                limit 1000) n) < 1000 then
+        insert into devart_private.embeddings (input_sha256, model, input, is_query, project_id)
+        select v_digest, m, btrim(prepare_search.query), true, v_project_id from unnest(v_missing) m
         on conflict (input_sha256, model) do nothing;
         if found then
             perform devart_private.call_embedder(true);
@@ -28705,7 +31712,8 @@ set search_path = pg_catalog, pg_temp as $$
     select e.model, e.embedding
     from devart_private.knowledge_models() m
     join devart_private.embeddings e
-        on e.input_sha256 = devart_private.text_digest(btrim(query_embeddings.query))
+        on e.input_sha256 = devart_private.embedding_digest(
+            (select devart.current_project()), btrim(query_embeddings.query))
         and e.model = m
     where e.embedding is not null and (select devart_private.may_search())
 $$
@@ -28859,11 +31867,26 @@ begin
     perform devart_private.check_agent_manifest(p_manifest);
     select n into v_missing
     from jsonb_array_elements_text(coalesce(p_manifest -> 'services', '[]')) n
-    where not exists (select from devart.service_registry s where s.name = n)
+    where not exists (
+        select from devart.service_registry s
+        where s.name = n and devart_private.service_usable(s.id, (select devart.current_project())))
     limit 1;
     if found then
         perform devart_private.refuse_argument(
             'services', format('refers to an unknown service: %s', left(v_missing, 100)));
+    end if;
+end
+$$;
+
+-- Refuses changes to an item of another project, except by admins of the installation.
+-- Errors: 42501.
+create or replace function devart_private.require_publisher(p_name text, p_project_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.in_project(p_project_id) and not devart.may_administer('tasks') then
+        perform devart_private.refuse_argument(
+            'name', format('The item %s is published by another project.', p_name), '42501');
     end if;
 end
 $$;
@@ -28883,8 +31906,10 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_item devart.marketplace_items;
     v_type devart.item_type;
+    v_project_id uuid;
 begin
     perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_active_project(devart.current_project());
     v_item.name := publish_item.name;
     v_item.version := publish_item.version;
     v_item.type := publish_item.type;
@@ -28896,20 +31921,24 @@ begin
     perform devart_private.check_manifest(publish_item.type, publish_item.manifest);
     -- Two that are published at once are of one type, too.
     perform devart_private.take_lock(hashtextextended('devart item ' || publish_item.name, 0));
-    select i.type into v_type from devart.marketplace_items i
-    where i.name = publish_item.name limit 1;
+    select i.type, i.publisher_project_id into v_type, v_project_id
+    from devart.marketplace_items i where i.name = publish_item.name limit 1;
+    v_project_id := coalesce(v_project_id, devart.current_project());
+    perform devart_private.require_publisher(publish_item.name, v_project_id);
     if v_type <> publish_item.type then
         perform devart_private.refuse_argument(
             'type', format('must be %s to match the other versions', v_type));
     end if;
     insert into devart.marketplace_items as i (
-        name, version, type, description, tags, repository_url, manifest, digest, publisher, status)
+        name, version, type, description, tags, repository_url, manifest, digest, publisher, status,
+        publisher_project_id)
     values (
         v_item.name, v_item.version, v_item.type, v_item.description, v_item.tags,
         v_item.repository_url, publish_item.manifest,
         sha256(convert_to(publish_item.manifest::text, 'UTF8')), devart.my_id(),
         case when devart_private.setting('marketplace_approval') = 'true'
-            then 'proposed' else 'active' end::devart.item_status)
+            then 'proposed' else 'active' end::devart.item_status,
+        v_project_id)
     on conflict do nothing
     returning i.* into v_item;
     if not found then
@@ -28961,6 +31990,7 @@ begin
     end if;
     perform devart_private.check_length('reason', set_item_status.reason, 1000);
     v_item := devart_private.item_to_change(set_item_status.name, set_item_status.version);
+    perform devart_private.require_publisher(v_item.name, v_item.publisher_project_id);
     if v_item.status = 'proposed' then
         perform devart_private.refuse_argument(
             'version', 'This version has not been approved yet.', '55000');
@@ -29096,7 +32126,7 @@ commit;
 -- ---- sql/idempotent/610_marketplace_lists.sql ----
 
 begin;
--- What there is in the marketplace, and what was observed of it here.
+-- What there is in the marketplace, and what was observed of it in the current project.
 
 -- Of each name the version that is installed when none is asked for: the newest that can be; no
 -- pre-release as long as there is another, and then rather one that is not deprecated.
@@ -29125,7 +32155,7 @@ begin
         where r.workflow_id = w.id and r.status in ('COMPLETED', 'FAILED')
         order by r.id desc limit p_most
     ) r
-    where w.item_id = any (p_item_ids);
+    where w.item_id = any (p_item_ids) and w.project_id = (select devart.current_project());
     return query
     select a.id, t.finished_at, t.status = 'FAILED', coalesce((
         select sum(c.amount_usd) from devart.charges c
@@ -29143,7 +32173,7 @@ begin
         ) l
         order by l.id desc limit p_most
     ) t
-    where a.item_id = any (p_item_ids);
+    where a.item_id = any (p_item_ids) and a.project_id = (select devart.current_project());
 end
 $$;
 
@@ -29161,7 +32191,7 @@ declare
     v_days constant interval := interval '30 days';
     v_figures jsonb;
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return null;
     end if;
     with used as (
@@ -29231,16 +32261,19 @@ declare
 begin
     perform devart_private.check_max_rows(coalesce(max_rows, 1));
     -- Nobody looks for so much, and each item would be compared with all of it.
-    if greatest(char_length(query), char_length(tag)) > 2000 or not devart_private.sees_all() then
+    if greatest(char_length(query), char_length(tag)) > 2000
+       or not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     -- Only what is installed has uses to count; the rest comes by name.
     if by_use then
         v_installed := array(
             select distinct i.name from devart.marketplace_items i where i.id = any (array(
-                select w.item_id from devart.workflows w where w.item_id is not null
+                select w.item_id from devart.workflows w
+                where w.item_id is not null and w.project_id = (select devart.current_project())
                 union
-                select a.item_id from devart.agents a where a.item_id is not null)));
+                select a.item_id from devart.agents a
+                where a.item_id is not null and a.project_id = (select devart.current_project()))));
     end if;
     return query execute format($sql$
         select * from (
@@ -29303,7 +32336,8 @@ select
     case
         when char_length(n.name) <= 200 then n.name
         else left(n.name, 167) || ' ' || md5(n.name)
-    end as kind
+    end as kind,
+    t.project_id
 from devart.tasks t
 left join devart.task_templates k on k.id = t.template_id
 left join devart.workflows w on w.id = k.workflow_id
@@ -29325,14 +32359,20 @@ begin;
 -- Sums of the ledger: the same functions add up what is new for the tables of 0130_costs.sql, and
 -- what those do not have yet for who asks now.
 
+drop function if exists
+    devart_private.entries_between(uuid, uuid, date),
+    devart_private.usage_between(uuid, uuid, date),
+    devart_private.units_between(uuid, uuid, date),
+    devart_private.task_costs_between(uuid, uuid);
+
 -- Rows of the ledger after one id and up to another, with what their tasks are; p_day: only those
--- of this day.
+-- of this day; p_project_id: only those of this project.
 create or replace function devart_private.entries_between(
-    p_after uuid, p_to uuid, p_day date default null
+    p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
 returns table (
     day date, service_id uuid, agent_id uuid, workflow_id uuid, task_kind text,
-    kind devart.charge_kind, amount_usd numeric, usage jsonb
+    kind devart.charge_kind, amount_usd numeric, usage jsonb, project_id uuid
 )
 language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -29342,50 +32382,81 @@ set search_path = pg_catalog, pg_temp as $$
         coalesce(k.workflow_id, '00000000-0000-0000-0000-000000000000'),
         coalesce(k.kind, ''), c.kind, c.amount_usd,
         -- What is older than its constraint may be anything.
-        case when jsonb_typeof(c.usage) = 'object' then c.usage::jsonb end
+        case when jsonb_typeof(c.usage) = 'object' then c.usage::jsonb end, c.project_id
     from devart.charges c left join devart_private.task_kinds k on k.task_id = c.task_id
     where c.id > p_after and c.id <= p_to and c.kind <> 'hold'
       and (p_day is null or (c.created_at at time zone 'UTC')::date = p_day)
+      and (p_project_id is null or c.project_id = p_project_id)
 $$;
 
 -- What was spent by them, as devart.usage_days has it.
 create or replace function devart_private.usage_between(
-    p_after uuid, p_to uuid, p_day date default null
+    p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
 returns setof devart.usage_days language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind, sum(e.amount_usd),
-           count(*) filter (where e.kind = 'settle')
-    from devart_private.entries_between(p_after, p_to, p_day) e
+           count(*) filter (where e.kind = 'settle'), e.project_id
+    from devart_private.entries_between(p_after, p_to, p_day, p_project_id) e
     where e.kind <> 'release'
-    group by e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind
+    group by e.project_id, e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind
 $$;
 
 -- What was used by them, as devart_private.unit_days has it.
 create or replace function devart_private.units_between(
-    p_after uuid, p_to uuid, p_day date default null
+    p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
 returns setof devart_private.unit_days language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind, left(u.key, 64),
-           sum((u.value #>> '{}')::numeric)
-    from devart_private.entries_between(p_after, p_to, p_day) e
+           sum((u.value #>> '{}')::numeric), e.project_id
+    from devart_private.entries_between(p_after, p_to, p_day, p_project_id) e
     cross join lateral jsonb_each(e.usage) u
     where jsonb_typeof(u.value) = 'number'
-    group by e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind, left(u.key, 64)
+    group by e.project_id, e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind,
+        left(u.key, 64)
+$$;
+
+-- The same rows as devart_private.report_days has them. The user is the owner of the personal key,
+-- or the first user among the creators of the task's ancestors and the task.
+create or replace function devart_private.report_between(
+    p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
+)
+returns setof devart_private.report_days language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    select
+        c.project_id, (c.created_at at time zone 'UTC')::date, c.service_id,
+        coalesce(c.user_id, case when c.task_id is not null then (
+            select u.id from devart.tasks t
+            left join devart_private.task_lines l on l.task_id = t.id
+            cross join unnest(l.creator_ids || t.created_by) with ordinality u (id, place)
+            where t.id = c.task_id and exists (select from auth.users a where a.id = u.id)
+            order by u.place limit 1) end, '00000000-0000-0000-0000-000000000000'),
+        coalesce(c.key_id, '00000000-0000-0000-0000-000000000000'),
+        coalesce(sha256(convert_to(c.tags::text, 'UTF8')), ''), c.tags,
+        sum(c.amount_usd), count(*) filter (where c.kind = 'settle')
+    from devart.charges c
+    where c.id > p_after and c.id <= p_to and c.kind in ('settle', 'overage', 'adjustment')
+      and (p_day is null or (c.created_at at time zone 'UTC')::date = p_day)
+      and (p_project_id is null or c.project_id = p_project_id)
+    group by 1, 2, 3, 4, 5, 7
 $$;
 
 -- What tasks were charged by the same rows, and the day of the first. Not those that are deleted.
-create or replace function devart_private.task_costs_between(p_after uuid, p_to uuid)
-returns table (task_id uuid, day date, kind text, spent_usd numeric) language sql stable
+create or replace function devart_private.task_costs_between(
+    p_after uuid, p_to uuid, p_project_id uuid default null
+)
+returns table (task_id uuid, day date, kind text, spent_usd numeric, project_id uuid)
+language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select c.task_id, c.day, k.kind, c.spent_usd
+    select c.task_id, c.day, k.kind, c.spent_usd, k.project_id
     from (
         select c.task_id, min((c.created_at at time zone 'UTC')::date) as day,
                sum(c.amount_usd) as spent_usd
         from devart.charges c
         where c.id > p_after and c.id <= p_to and c.task_id is not null
           and c.kind in ('settle', 'overage', 'adjustment')
+          and (p_project_id is null or c.project_id = p_project_id)
         group by c.task_id
     ) c
     join devart_private.task_kinds k on k.task_id = c.task_id
@@ -29398,18 +32469,29 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     insert into devart.usage_days as d
     select u.* from devart_private.usage_between(p_after, p_to) u
-    on conflict (day, service_id, agent_id, workflow_id, kind) do update
+    on conflict (project_id, day, service_id, agent_id, workflow_id, kind) do update
         set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls;
     insert into devart_private.unit_days as d
     select u.* from devart_private.units_between(p_after, p_to) u
-    on conflict (day, service_id, agent_id, workflow_id, kind, unit) do update
+    on conflict (project_id, day, service_id, agent_id, workflow_id, kind, unit) do update
         set quantity = d.quantity + excluded.quantity;
     insert into devart.usage_hours as h
-    select c.service_id, date_trunc('hour', c.created_at, 'UTC'), sum(c.amount_usd)
+    select c.service_id, date_trunc('hour', c.created_at, 'UTC'), sum(c.amount_usd), c.project_id
+    from devart.charges c
+    where c.id > p_after and c.id <= p_to and c.kind in ('settle', 'overage', 'adjustment')
+    group by 1, 2, 4
+    on conflict (service_id, hour, project_id) do update
+        set spent_usd = h.spent_usd + excluded.spent_usd;
+    insert into devart_private.project_windows as w
+    select c.window_id, c.project_id, sum(c.amount_usd)
     from devart.charges c
     where c.id > p_after and c.id <= p_to and c.kind in ('settle', 'overage', 'adjustment')
     group by 1, 2
-    on conflict (service_id, hour) do update set spent_usd = h.spent_usd + excluded.spent_usd;
+    on conflict (window_id, project_id) do update set spent_usd = w.spent_usd + excluded.spent_usd;
+    insert into devart_private.report_days as d
+    select r.* from devart_private.report_between(p_after, p_to) r
+    on conflict on constraint report_days_pkey do update
+        set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls;
     perform devart_private.add_to_tasks(p_after, p_to);
     perform devart_private.add_call_costs(p_after, p_to);
 end
@@ -29493,6 +32575,9 @@ begin
     delete from devart_private.unit_days d where d.day = v_day;
     insert into devart_private.unit_days
     select u.* from devart_private.units_between(v_from, v_progress.indexed_to, v_day) u;
+    delete from devart_private.report_days d where d.day = v_day;
+    insert into devart_private.report_days
+    select r.* from devart_private.report_between(v_from, v_progress.indexed_to, v_day) r;
     update devart_private.ledger_progress p set recounted_to = v_day where p.is_only_row;
     return 1;
 end
@@ -29693,11 +32778,11 @@ set search_path = pg_catalog, pg_temp as $$
             when t.spent_usd > 0 then round(ln(t.spent_usd::float8) / ln(1.05::float8)) else -999
         end,
         p_sign * count(*), p_sign * count(*) filter (where t.status = 'FAILED'),
-        p_sign * sum(t.spent_usd), p_sign * sum(t.wasted_usd)
+        p_sign * sum(t.spent_usd), p_sign * sum(t.wasted_usd), t.project_id
     from devart_private.task_totals t
     where t.task_id = any (p_task_ids)
-    group by 1, 2, 3
-    on conflict (day, kind, bucket) do update
+    group by 1, 2, 3, t.project_id
+    on conflict (project_id, day, kind, bucket) do update
         set tasks = d.tasks + excluded.tasks, failed = d.failed + excluded.failed,
             spent_usd = d.spent_usd + excluded.spent_usd,
             wasted_usd = d.wasted_usd + excluded.wasted_usd
@@ -29714,8 +32799,8 @@ begin
     join devart_private.task_totals t on t.task_id = c.task_id
     where t.is_folded
     having count(*) > 0;
-    insert into devart_private.task_totals as t (task_id, day, kind, spent_usd)
-    select c.task_id, c.day, c.kind, c.spent_usd
+    insert into devart_private.task_totals as t (task_id, day, kind, spent_usd, project_id)
+    select c.task_id, c.day, c.kind, c.spent_usd, c.project_id
     from devart_private.task_costs_between(p_after, p_to) c
     -- Values, not "exists", which may read the whole ledger once instead of a few of its rows.
     where (select k.task_id from devart_private.task_totals k where k.task_id = c.task_id)
@@ -29863,7 +32948,7 @@ commit;
 begin;
 -- What people ask about costs. Answers come from sums of the ledger (642_cost_sums.sql,
 -- 644_task_totals.sql) and, for what these do not have yet, from the ledger itself; so they are
--- always exact. Days are those of UTC; null asks for any.
+-- always exact. Days are those of UTC; null asks for any. They cover the current project.
 
 -- Up to which id the sums go, for who reads the rest.
 create or replace function devart_private.summed_up_to()
@@ -29891,13 +32976,14 @@ declare
     v_none constant uuid := '00000000-0000-0000-0000-000000000000';
     v_from constant uuid := devart_private.summed_up_to();
     v_to constant uuid := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+    v_project_id constant uuid := devart.current_project();
 begin
     if not coalesce(usage_by.groups <@ '{day,service,agent,workflow,kind,unit}', false)
        or usage_by.groups = '{}' then
         perform devart_private.refuse_argument(
             'groups', 'must contain only day, service, agent, workflow, kind or unit');
     end if;
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -29916,15 +33002,19 @@ begin
         from (
             select d.*, null as unit, null::numeric as quantity from devart.usage_days d
             union all
-            select d.*, null, null from devart_private.usage_between(v_from, v_to) d
+            select d.*, null, null
+            from devart_private.usage_between(v_from, v_to, null, v_project_id) d
             union all
-            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.unit, d.quantity
+            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.project_id,
+                   d.unit, d.quantity
             from devart_private.unit_days d where 'unit' = any (usage_by.groups)
             union all
-            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.unit, d.quantity
-            from devart_private.units_between(v_from, v_to) d where 'unit' = any (usage_by.groups)
+            select d.day, d.service_id, d.agent_id, d.workflow_id, d.kind, 0, 0, d.project_id,
+                   d.unit, d.quantity
+            from devart_private.units_between(v_from, v_to, null, v_project_id) d
+            where 'unit' = any (usage_by.groups)
         ) u
-        where u.day >= coalesce(usage_by.since, '-infinity')
+        where u.project_id = v_project_id and u.day >= coalesce(usage_by.since, '-infinity')
           and u.day <= coalesce(usage_by.until, 'infinity')
         group by 1, 2, 3, 4, 5, 6
     ) g;
@@ -29936,7 +33026,7 @@ select
     u.day, u.service_id, s.name as service, u.agent_id, a.name as agent, u.workflow_id,
     w.name as workflow, u.kind, u.unit, u.quantity, u.spent_usd, u.calls
 from devart.usage_by('{day,service,agent,workflow,kind,unit}') u
-left join devart.service_registry s on s.id = u.service_id
+left join devart.service_status s on s.id = u.service_id
 left join devart.agents a on a.id = u.agent_id
 left join devart.workflows w on w.id = u.workflow_id;
 
@@ -29951,16 +33041,18 @@ language sql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
     with charged as materialized (
         select c.* from devart_private.task_costs_between(
-            devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff') c
+            devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff',
+            devart.current_project()) c
     ), fresh as materialized (
         select c.* from charged c
         union all
-        select t.task_id, t.day, t.kind, 0 from devart_private.task_totals t
-        where t.task_id = any (array(
+        select t.task_id, t.day, t.kind, 0, t.project_id from devart_private.task_totals t
+        where t.project_id = (select devart.current_project()) and t.task_id = any (array(
             select r.task_id from devart_private.retried_tasks r
             except select c.task_id from charged c))
     ), known as (
-        select t.* from devart_private.task_totals t where not t.is_folded
+        select t.* from devart_private.task_totals t
+        where t.project_id = (select devart.current_project()) and not t.is_folded
         union all
         select t.* from fresh f join devart_private.task_totals t on t.task_id = f.task_id
         where t.is_folded
@@ -30001,6 +33093,7 @@ set search_path = pg_catalog, pg_temp as $$
                sum(d.spent_usd) as spent_usd, sum(d.wasted_usd) as wasted_usd
         from devart_private.task_cost_days d
         where d.day >= coalesce(p_since, '-infinity') and d.day <= coalesce(p_until, 'infinity')
+          and d.project_id = (select devart.current_project())
         group by d.kind, d.bucket
     )
     select c.kind, c.spent_usd / c.tasks, c.tasks, c.failed, c.spent_usd, c.wasted_usd
@@ -30025,7 +33118,7 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
     return query
@@ -30062,7 +33155,8 @@ returns table (
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(
+        (select t.project_id from devart.tasks t where t.id = task_costs.task_id)) then
         return;
     end if;
     return query
@@ -30092,6 +33186,82 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/647_cost_report.sql ----
+
+begin;
+-- Cost reports by project, user, key, model, month and tag.
+
+-- groups: any of project, user, key, model, month and day, and one tag:NAME. Columns that are not
+-- asked for are null. Grouping by project covers all projects for those who read all costs, unless
+-- all_projects is false. Errors: 22023, 42501 all_projects without that right.
+create or replace function devart.cost_report(
+    groups text[], since date default null, until date default null,
+    all_projects boolean default null
+)
+returns table (
+    project text, user_id uuid, email text, key_id uuid, key text, model text, month text, day date,
+    tag text, calls bigint, spent_usd numeric
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+declare
+    v_none constant uuid := '00000000-0000-0000-0000-000000000000';
+    v_tags constant text[] := array(select g from unnest(groups) g where g like 'tag:_%');
+    v_reads_all constant boolean := devart.reads_all_costs();
+    v_role constant devart.app_role := devart.get_my_role();
+    v_me constant uuid := devart.my_user_id();
+    v_project_id uuid := devart.current_project();
+begin
+    if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
+       or groups = '{}' then
+        perform devart_private.refuse_argument(
+            'groups', 'must contain only project, user, key, model, month, day and one tag:NAME');
+    elsif all_projects and not v_reads_all then
+        perform devart_private.refuse_argument(
+            'all_projects',
+            'Only billing users and admins of the installation can read all projects.', '42501');
+    elsif v_role is null and not v_reads_all then
+        return;
+    end if;
+    -- A billing user without a role has no project of their own to report on.
+    if v_reads_all and coalesce(
+        all_projects, 'project' = any (groups) or v_me is not null and v_role is null) then
+        v_project_id := null;
+    end if;
+    return query
+    select p.name, g.user_id, u.email::text, g.key_id, k.name, s.name::text, g.month, g.day, g.tag,
+           g.calls, g.spent_usd
+    from (
+        select
+            case when 'project' = any (groups) then d.project_id end as project_id,
+            case when 'user' = any (groups) then nullif(d.user_id, v_none) end as user_id,
+            case when 'key' = any (groups) then nullif(d.key_id, v_none) end as key_id,
+            case when 'model' = any (groups) then d.service_id end as service_id,
+            case when 'month' = any (groups) then to_char(d.day::timestamp, 'YYYY-MM') end as month,
+            case when 'day' = any (groups) then d.day end as day,
+            d.tags ->> substr(v_tags[1], 5) as tag,
+            sum(d.calls)::bigint as calls, sum(d.spent_usd) as spent_usd
+        from (
+            select r.* from devart_private.report_days r
+            where v_project_id is null or r.project_id = v_project_id
+            union all
+            select r.* from devart_private.report_between(
+                devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff', null,
+                v_project_id) r
+        ) d
+        where d.day between coalesce(since, '-infinity') and coalesce(until, 'infinity')
+        group by 1, 2, 3, 4, 5, 6, 7
+    ) g
+    left join devart.projects p on p.id = g.project_id
+    left join auth.users u on u.id = g.user_id and (v_reads_all or v_role = 'admin' or u.id = v_me)
+    left join devart.gateway_keys k on k.id = g.key_id
+    left join devart.service_registry s on s.id = g.service_id
+    order by g.month, g.day, g.spent_usd desc, p.name, g.user_id, g.key_id, s.name, g.tag;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/648_forecast.sql ----
 
 begin;
@@ -30103,17 +33273,17 @@ begin;
 create or replace view devart.service_windows with (security_invoker = true) as
 select
     s.id as service_id, s.name as service, s.status, s.budget_usd, s.held_usd,
-    case when s.window_end > now() then s.spent_usd else 0 end as spent_usd,
+    case when s.window_end <= now() then 0 else s.spent_usd end as spent_usd,
     case
-        when s.window_end > now() then nullif(s.window_end, 'infinity')
+        when s.window_end is null or s.window_end > now() then s.window_end
         -- The colon: as devart_private.zone, which readers may not call.
         else (date_trunc(s.period::text, now() at time zone (':' || s.time_zone))
               + ('1 ' || s.period)::interval) at time zone (':' || s.time_zone)
     end as window_end,
     case when f.hour is not null
         then greatest(f.hour, date_trunc('hour', now(), 'UTC') - interval '7 days') end as since,
-    case when s.deferred_until > now() then s.deferred_until end as deferred_until
-from devart.service_registry s
+    s.deferred_until
+from devart.service_status s
 left join lateral (
     select min(h.hour) as hour from devart.usage_hours h where h.service_id = s.id
 ) f on true;
@@ -30127,13 +33297,14 @@ with ends as (
            w.since <= date_trunc('hour', now(), 'UTC') - interval '7 days' as has_week
     from devart.service_windows w
 ), spent as (
-    select e.service_id, e.until, e.has_week, h.hour, h.spent_usd,
-           sum(h.spent_usd) over (partition by e.service_id)
+    select e.service_id, e.until, e.has_week, h.hour, sum(h.spent_usd) as spent_usd,
+           sum(sum(h.spent_usd)) over (partition by e.service_id)
                / greatest(extract(epoch from now() - e.since) / 3600, 1) as average_usd
     from ends e
     join devart.usage_hours h on h.service_id = e.service_id
     where h.hour >= date_trunc('hour', now(), 'UTC') - interval '7 days'
       and h.hour < date_trunc('hour', now(), 'UTC') + interval '1 hour'
+    group by e.service_id, e.since, e.until, e.has_week, h.hour
 ), hours as (
     select s.service_id, s.until, s.hour + n * interval '7 days' as hour, s.spent_usd
     from spent s cross join generate_series(1, 5) n
@@ -30190,20 +33361,22 @@ commit;
 -- ---- sql/idempotent/650_outliers.sql ----
 
 begin;
--- Tasks that cost far more than others of their kind. What is usual is native:
+-- Tasks that cost far more than others of their kind in their project. What is usual is native:
 -- pg_devart/core/src/outlier.rs.
+
+drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
 
 -- What tasks of a kind have cost that ended in the last 30 days, the latest 10,000. p_live: those
 -- of which the totals do not know yet how they ended, or all that they cost.
 create or replace function devart_private.ended_costs(
-    p_kind text, p_live devart_private.task_totals[]
+    p_project_id uuid, p_kind text, p_live devart_private.task_totals[]
 )
 returns setof devart_private.task_totals language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select e.*
     from (
         select t.* from devart_private.task_totals t
-        where t.kind = p_kind and t.status is not null
+        where t.project_id = p_project_id and t.kind = p_kind and t.status is not null
           and t.task_id <> all (array(select l.task_id from unnest(p_live) l))
         union all
         select l.* from unnest(p_live) l where l.kind = p_kind
@@ -30218,7 +33391,7 @@ $$;
 -- unflagged stays so. Fewer than 20 say nothing yet, and are judged when there are more. Returns
 -- how many are new.
 create or replace function devart_private.judge_costs(
-    p_kind text, p_all boolean, p_live devart_private.task_totals[] default '{}'
+    p_project_id uuid, p_kind text, p_all boolean, p_live devart_private.task_totals[]
 )
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -30226,7 +33399,7 @@ declare
     v_method constant text := devart_private.setting('outlier_method') #>> '{}';
     v_deviations constant numeric := devart_private.setting_number('outlier_detection_stddev');
     v_costs devart_private.task_totals[] := array(
-        select e from devart_private.ended_costs(p_kind, p_live) e);
+        select e from devart_private.ended_costs(p_project_id, p_kind, p_live) e);
     v_usual record;
     v_flagged uuid[];
 begin
@@ -30242,9 +33415,10 @@ begin
       and (p_all or not c.is_judged);
     with flagged as (
         insert into devart.task_flags as f (
-            task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd)
+            task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd,
+            project_id)
         select c.task_id, p_kind, c.spent_usd, cardinality(v_costs), v_method, v_deviations,
-               v_usual.center, v_usual.spread, v_usual.most
+               v_usual.center, v_usual.spread, v_usual.most, p_project_id
         from unnest(v_costs) c
         where c.spent_usd > v_usual.most and (p_all or not c.is_judged)
         on conflict (task_id) do update
@@ -30257,7 +33431,8 @@ begin
     )
     select array_agg(f.task_id) into v_flagged from flagged f;
     update devart_private.task_totals t set is_judged = true
-    where t.kind = p_kind and t.status is not null and not t.is_judged;
+    where t.project_id = p_project_id and t.kind = p_kind and t.status is not null
+      and not t.is_judged;
     perform devart_private.tell_of_outliers(p_kind, v_flagged);
     return coalesce(cardinality(v_flagged), 0);
 end
@@ -30270,7 +33445,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert('costly_tasks', 'costly ' || md5(p_kind), jsonb_build_object(
         'task_kind', p_kind, 'tasks', cardinality(p_task_ids), 'task_id', f.task_id,
         'title', t.title, 'is_from_outside', coalesce(t.trust = 'external', false),
-        'cost_usd', f.cost_usd, 'usual_usd', f.usual_usd))
+        'cost_usd', f.cost_usd, 'usual_usd', f.usual_usd), f.project_id)
     from devart.task_flags f left join devart.tasks t on t.id = f.task_id
     where f.task_id = any (p_task_ids)
     order by f.cost_usd desc
@@ -30324,19 +33499,19 @@ begin
     if not found then
         return 0;
     end if;
-    select sum(devart_private.judge_costs(k.kind, false)) into v_count
+    select sum(devart_private.judge_costs(k.project_id, k.kind, false, '{}')) into v_count
     from (
-        select n.kind
+        select n.project_id, n.kind
         from (
-            select t.kind, min(t.ended_at) as since from devart_private.task_totals t
+            select t.project_id, t.kind, min(t.ended_at) as since from devart_private.task_totals t
             where t.status is not null and not t.is_judged
               and t.ended_at > now() - interval '30 days'
-            group by t.kind
+            group by t.project_id, t.kind
         ) n
         -- Those of which there are enough to say what is usual.
         where exists (
             select from devart_private.task_totals o
-            where o.kind = n.kind and o.status is not null
+            where o.project_id = n.project_id and o.kind = n.kind and o.status is not null
               and o.ended_at > now() - interval '30 days'
             offset 19)
         order by n.since limit p_kinds
@@ -30354,6 +33529,7 @@ create or replace function devart.flag_costly_tasks()
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_project_id constant uuid := devart.current_project();
     v_live devart_private.task_totals[];
     v_count int;
 begin
@@ -30361,16 +33537,19 @@ begin
     v_live := array(
         select row(
             l.task_id, l.day, l.kind, l.spent_usd, l.wasted_usd, t.status,
-            coalesce(t.finished_at, now()), false, false)::devart_private.task_totals
+            coalesce(t.finished_at, now()), false, false, t.project_id)::devart_private.task_totals
         from devart_private.live_totals() l join devart.tasks t on t.id = l.task_id
         where t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
-    select sum(devart_private.judge_costs(k.kind, true, v_live)) into v_count
+    select sum(devart_private.judge_costs(v_project_id, k.kind, true, v_live)) into v_count
     from (
-        select t.kind from devart_private.task_totals t where t.status is not null
+        select t.kind from devart_private.task_totals t
+        where t.project_id = v_project_id and t.status is not null
         union
         select l.kind from unnest(v_live) l
     ) k;
-    perform devart_private.mark_flagged(100000);
+    perform devart_private.do_rows('mark_flagged_tasks', array(
+        select f.task_id from devart.task_flags f
+        where f.project_id = v_project_id and not f.is_marked order by f.task_id limit 100000));
     return coalesce(v_count, 0);
 end
 $$;
@@ -30389,7 +33568,8 @@ begin
         perform devart_private.refuse_argument('reason', 'must be given');
     end if;
     perform devart_private.check_length('reason', unflag_task.reason, 1000);
-    select t.* into v_task from devart.tasks t where t.id = unflag_task.task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = unflag_task.task_id and devart_private.in_project(t.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', unflag_task.task_id), 'P0002');
@@ -30405,6 +33585,545 @@ begin
     returning t.* into v_task;
     return v_task;
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/655_key_limits.sql ----
+
+begin;
+-- The limits of a gateway key: its models, tools, expiry and budget.
+
+-- Errors: 22023 not an array of at most 100 names. Null, and JSON's null, pass.
+create or replace function devart_private.check_name_list(p_field text, p_names jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if coalesce(p_names, 'null') = 'null' then
+        return;
+    elsif jsonb_typeof(p_names) <> 'array' then
+        perform devart_private.refuse_argument(p_field, 'must be an array of names');
+    elsif jsonb_array_length(p_names) > 100 or exists (
+        select from jsonb_array_elements(p_names) as e (name)
+        where jsonb_typeof(e.name) <> 'string'
+           or char_length(e.name #>> '{}') not between 1 and 200
+    ) then
+        perform devart_private.refuse_argument(
+            p_field, 'must have at most 100 names, each 1 to 200 characters long');
+    end if;
+end
+$$;
+
+-- Errors: 22023 an invalid list, a model that the project does not have, or a past expiry.
+create or replace function devart_private.check_key_limits(
+    p_project_id uuid, p_models jsonb, p_tools jsonb, p_expires_at timestamptz
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_name_list('models', p_models);
+    perform devart_private.check_name_list('tools', p_tools);
+    perform devart_private.refuse_argument(
+        'models', format('This project has no model named %s. See `devart model list`.', m.name))
+    from jsonb_array_elements_text(nullif(p_models, 'null')) as m (name)
+    where strpos(m.name, '*') = 0 and (devart_private.model_serving(
+        devart_private.model_id_for(m.name, p_project_id), m.name)).id is null;
+    perform devart_private.check_tool_pattern('tools', t.pattern)
+    from jsonb_array_elements_text(nullif(p_tools, 'null')) as t (pattern);
+    perform devart_private.check_moment('expires_at', p_expires_at);
+    if p_expires_at <= now() then
+        perform devart_private.refuse_argument('expires_at', 'must be in the future');
+    end if;
+end
+$$;
+
+-- Sets a key's budget, or removes it if p_usd is null. A null period stays as it is. Errors: 22023.
+create or replace function devart_private.set_key_budget(
+    p_key devart.gateway_keys, p_usd numeric, p_period devart.budget_period
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_amount('budget_usd', p_usd, 1e12);
+    if p_usd < 0 then
+        perform devart_private.refuse_argument('budget_usd', 'must be 0 or more');
+    elsif p_usd is null and p_period <> 'none' then
+        perform devart_private.refuse_argument('budget_usd', 'is required with a period');
+    elsif p_usd is null then
+        delete from devart.budgets b where b.scope = 'key' and b.scope_id = p_key.id;
+        return;
+    end if;
+    update devart.budgets b
+    set budget_usd = p_usd, period = coalesce(p_period, b.period), raised_usd = 0
+    where b.scope = 'key' and b.scope_id = p_key.id;
+    if not found then
+        insert into devart.budgets (project_id, scope, scope_id, budget_usd, period)
+        values (p_key.project_id, 'key', p_key.id, p_usd, coalesce(p_period, 'none'));
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/656_gateway_keys.sql ----
+
+begin;
+-- Creating, changing, rotating and revoking gateway keys. gateway_caller authenticates them.
+
+create or replace trigger gateway_keys_audit
+    after insert or delete or update of
+        name, user_id, prefix, models, tools, store_prompts, expires_at, revoked_at
+    on devart.gateway_keys
+    for each row execute function devart_private.audit();
+
+-- dvk_<id, 12>_<secret, 32>, from the random parts of an agent key. The first 16 characters are the
+-- prefix, which is not secret.
+create or replace function devart_private.new_key_secret()
+returns text language sql
+set search_path = pg_catalog, pg_temp as $$
+    select 'dvk' || substr(devart.generate_api_key(), 4, 46)
+$$;
+
+-- Stores the hash of a secret, and returns the only response that contains the secret.
+create or replace function devart_private.issue_key_secret(p_key devart.gateway_keys, p_secret text)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.gateway_key_secrets (prefix, key_id, key_sha256)
+    values (left(p_secret, 16), p_key.id, sha256(convert_to(p_secret, 'UTF8')))
+    returning jsonb_build_object(
+        'id', p_key.id, 'name', p_key.name, 'prefix', prefix, 'api_key', p_secret,
+        'expires_at', p_key.expires_at)
+$$;
+
+-- An application's key spends outside every member's budget, and calls tools as an agent does.
+-- Errors: 42501.
+create or replace function devart_private.require_key_admin()
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin('money');
+    perform devart_private.require_admin('agents');
+end
+$$;
+
+-- Locks a key for its owner or an admin. Errors: P0002, 42501.
+create or replace function devart_private.key_to_revoke(p_key_id uuid)
+returns devart.gateway_keys language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key devart.gateway_keys;
+begin
+    select k.* into v_key from devart.gateway_keys k
+    where k.id = p_key_id and devart_private.sees_project(k.project_id)
+      and (k.user_id is null or k.user_id = devart.my_user_id()
+           or coalesce(devart.get_my_role(), 'admin') = 'admin')
+    for no key update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'key_id', format('No gateway key has the id %s.', p_key_id), 'P0002');
+    elsif (v_key.user_id = devart.my_user_id()) is not true then
+        perform devart_private.require_key_admin();
+    end if;
+    return v_key;
+end
+$$;
+
+-- The same, but a personal key only for its owner: an admin must not spend in a member's name.
+-- Errors: P0002, 42501, 55000 it is revoked.
+create or replace function devart_private.key_to_change(p_key_id uuid)
+returns devart.gateway_keys language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key devart.gateway_keys;
+begin
+    perform devart_private.lock_own_account();
+    v_key := devart_private.key_to_revoke(p_key_id);
+    if v_key.user_id is not null and v_key.user_id is distinct from devart.my_user_id() then
+        perform devart_private.refuse_argument(
+            'key_id', 'Only its owner can change or rotate a personal key.', '42501');
+    elsif v_key.revoked_at is not null then
+        perform devart_private.refuse_argument(
+            'key_id', 'The key is revoked. Create a new one.', '55000');
+    end if;
+    return v_key;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501, 53400 too many keys, 55000 an archived project or
+-- a viewer who needs a budget.
+create or replace function devart.create_gateway_key(
+    name text, application boolean default false, budget_usd numeric default null,
+    period devart.budget_period default null, models text[] default null, tools text[] default null,
+    expires_at timestamptz default null, store_prompts boolean default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id uuid := devart.current_project();
+    v_secret text := devart_private.new_key_secret();
+    v_user_id uuid;
+    v_refusal text;
+    v_key devart.gateway_keys;
+begin
+    perform devart_private.lock_own_account();
+    if application then
+        perform devart_private.require_key_admin();
+    elsif devart.my_user_id() is null then
+        perform devart_private.refuse_argument(
+            'application', 'Only a user can have a personal key. Create one for an application.',
+            '42501');
+    else
+        v_user_id := devart_private.person_with_role();
+    end if;
+    perform devart_private.require_active_project(v_project_id);
+    v_refusal := devart_private.personal_key_refusal(v_project_id, v_user_id, devart.get_my_role());
+    if v_refusal is not null then
+        perform devart_private.refuse_argument(
+            'project', format('The key was not created: %s.', v_refusal), '55000');
+    end if;
+    name := btrim(name);
+    perform devart_private.check_length('name', coalesce(name, ''), 100);
+    if name ~ '[[:cntrl:]]' then
+        perform devart_private.refuse_argument('name', 'must not contain control characters');
+    end if;
+    perform devart_private.check_key_limits(
+        v_project_id, to_jsonb(models), to_jsonb(tools), expires_at);
+    if (select count(*) >= 50 from devart.gateway_keys k
+        where k.project_id = v_project_id and k.user_id = v_user_id and k.revoked_at is null) then
+        perform devart_private.refuse_argument(
+            'name', 'You already have 50 keys in this project. Revoke one first.', '53400');
+    end if;
+    insert into devart.gateway_keys as k (
+        project_id, name, user_id, created_by, prefix, models, tools, store_prompts, expires_at
+    ) values (
+        v_project_id, name, v_user_id, devart.my_id(), left(v_secret, 16), models[:], tools[:],
+        coalesce(store_prompts, v_user_id is null), expires_at)
+    on conflict do nothing
+    returning k.* into v_key;
+    if not found then
+        perform devart_private.refuse_argument('name', format(
+            'A key named %s already exists. Rotate or revoke it, or choose another name.', name),
+            '23505');
+    end if;
+    perform devart_private.set_key_budget(v_key, budget_usd, period);
+    return devart_private.issue_key_secret(v_key, v_secret);
+end
+$$;
+
+-- Errors: those of key_to_change, 22023.
+create or replace function devart.update_gateway_key(key_id uuid, changes jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key devart.gateway_keys := devart_private.key_to_change(key_id);
+begin
+    perform devart_private.check_changes(
+        changes, '{budget_usd,period,models,tools,expires_at,store_prompts}');
+    perform devart_private.check_key_limits(
+        v_key.project_id, changes -> 'models', changes -> 'tools',
+        (changes ->> 'expires_at')::timestamptz);
+    if jsonb_typeof(changes -> 'store_prompts') <> 'boolean' then
+        perform devart_private.refuse_argument('store_prompts', 'must be true or false');
+    elsif changes ? 'period' and not changes ? 'budget_usd' then
+        perform devart_private.refuse_argument('budget_usd', 'is required with a period');
+    end if;
+    v_key := jsonb_populate_record(v_key, changes);
+    update devart.gateway_keys k
+    set models = v_key.models, tools = v_key.tools, expires_at = v_key.expires_at,
+        store_prompts = v_key.store_prompts
+    where k.id = v_key.id;
+    if changes ? 'budget_usd' then
+        perform devart_private.set_key_budget(
+            v_key, (changes ->> 'budget_usd')::numeric,
+            (changes ->> 'period')::devart.budget_period);
+    end if;
+end
+$$;
+
+-- Errors: those of key_to_change, 22023, 55000 the key has expired.
+create or replace function devart.rotate_gateway_key(key_id uuid, grace_seconds int default 0)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key devart.gateway_keys := devart_private.key_to_change(key_id);
+    v_secret text := devart_private.new_key_secret();
+begin
+    if (grace_seconds between 0 and 30 * 86400) is not true then
+        perform devart_private.refuse_argument('grace_seconds', 'must be 0 to 2592000 (30 days)');
+    elsif v_key.expires_at <= now() then
+        perform devart_private.refuse_argument(
+            'key_id', 'The key has expired. Change its expiry first.', '55000');
+    end if;
+    delete from devart_private.gateway_key_secrets s
+    where s.key_id = v_key.id and (s.prefix <> v_key.prefix or grace_seconds = 0);
+    update devart_private.gateway_key_secrets s
+    set expires_at = now() + make_interval(secs => grace_seconds) where s.key_id = v_key.id;
+    update devart.gateway_keys k set prefix = left(v_secret, 16) where k.id = v_key.id;
+    return devart_private.issue_key_secret(v_key, v_secret);
+end
+$$;
+
+-- The key's row stays, for cost reports.
+create or replace function devart_private.end_gateway_key(p_key devart.gateway_keys)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.gateway_keys k set revoked_at = now()
+    where k.id = p_key.id and k.revoked_at is null;
+    delete from devart_private.gateway_key_secrets s where s.key_id = p_key.id;
+    perform devart_private.set_key_budget(p_key, null, null);
+end
+$$;
+
+-- Errors: P0002, 42501.
+create or replace function devart.revoke_gateway_key(key_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_gateway_key(devart_private.key_to_revoke(key_id));
+end
+$$;
+
+-- Errors: 22023, 42501 not an admin of the project.
+create or replace function devart.store_personal_prompts(enabled boolean)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin('people');
+    if enabled is null then
+        perform devart_private.refuse_argument('enabled', 'must be true or false');
+    end if;
+    update devart.projects p set stores_personal_prompts = enabled
+    where p.id = (select devart.current_project());
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/657_key_lists.sql ----
+
+begin;
+-- Gateway keys with their owners and spending.
+
+-- A budget as it stands now. Its row is reset only by the first charge after its window has ended.
+create or replace function devart_private.budget_now(p_budget devart.budgets)
+returns devart.budgets language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_budget.window_end <= now() then
+        p_budget.budget_usd := p_budget.budget_usd - p_budget.raised_usd;
+        p_budget.spent_usd := 0;
+        p_budget.held_usd := 0;
+        p_budget.window_end := null;
+    end if;
+    return p_budget;
+end
+$$;
+
+-- What the keys of a project have spent in this month (UTC).
+create or replace function devart_private.key_spending(p_project_id uuid)
+returns table (key_id uuid, user_id uuid, usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select d.key_id, d.user_id, sum(d.spent_usd)
+    from (
+        select r.* from devart_private.report_days r where r.project_id = p_project_id
+        union all
+        select r.* from devart_private.report_between(
+            devart_private.summed_up_to(), 'ffffffff-ffff-ffff-ffff-ffffffffffff', null,
+            p_project_id) r
+    ) d
+    where d.day >= date_trunc('month', now() at time zone 'UTC')::date
+      and d.key_id <> '00000000-0000-0000-0000-000000000000'
+    group by d.key_id, d.user_id
+$$;
+
+-- Errors: 22023 max_rows is not 1 to 1000.
+create or replace function devart.list_gateway_keys(
+    own boolean default false, revoked boolean default false, before uuid default null,
+    max_rows int default 50
+)
+returns table (
+    id uuid, name text, prefix text, user_id uuid, owner text, is_own boolean, status text,
+    models text[], tools text[], store_prompts boolean, budget_usd numeric, period text,
+    spent_usd numeric, created_at timestamptz, expires_at timestamptz, last_used_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_user_id uuid := devart.my_user_id();
+    v_is_admin boolean := not devart_private.is_api_caller() or devart.get_my_role() = 'admin';
+begin
+    perform devart_private.check_max_rows(max_rows);
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    select k.id, k.name, k.prefix, k.user_id, u.email::text, (k.user_id = v_user_id) is true,
+        case when k.revoked_at is not null then 'revoked'
+             when k.expires_at <= now() then 'expired'
+             when k.user_id is not null and devart_private.role_in(k.project_id, k.user_id) is null
+                 then 'suspended'
+             else 'active' end,
+        k.models, k.tools, k.store_prompts, n.budget_usd::numeric, n.period::text,
+        coalesce(n.spent_usd::numeric, m.usd, 0), k.created_at, k.expires_at, k.last_used_at
+    from (
+        select g.* from devart.gateway_keys g
+        where g.project_id = v_project_id and (before is null or g.id < before)
+          and (revoked or g.revoked_at is null)
+          and (g.user_id = v_user_id or own is not true and (g.user_id is null or v_is_admin))
+        order by g.id desc limit max_rows) k
+    left join auth.users u on u.id = k.user_id
+    left join devart.budgets b on b.scope = 'key' and b.scope_id = k.id
+    left join devart_private.budget_now(b) n on true
+    left join devart_private.key_spending(v_project_id) m on m.key_id = k.id
+    order by k.id desc;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/658_allowances.sql ----
+
+begin;
+-- A member's own budget in a project, and requests to raise it. These are approvals with the
+-- subject `allowance`, whose subject_id is the budget (see 420_approvals.sql).
+
+-- Errors: 42501 not a member.
+create or replace function devart.my_allowance()
+returns table (
+    budget_usd numeric, period text, spent_usd numeric, remaining_usd numeric,
+    window_end timestamptz, requested_usd numeric, request_status text, request_note text,
+    stores_personal_prompts boolean, prompt_role text
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.person_with_role();
+    v_project devart.projects;
+    v_budget devart.budgets;
+begin
+    select p.* into v_project from devart.projects p where p.id = (select devart.current_project());
+    select n.* into v_budget from devart.budgets b, devart_private.budget_now(b) n
+    where b.scope = 'user' and b.scope_id = devart_private.member_scope_id(v_project.id, v_user_id);
+    -- The project's default becomes a budget at the member's first call.
+    budget_usd := coalesce(v_budget.budget_usd, v_project.member_budget_usd);
+    if budget_usd is null then
+        select coalesce(sum(k.usd), 0) into spent_usd
+        from devart_private.key_spending(v_project.id) k where k.user_id = v_user_id;
+    else
+        period := coalesce(v_budget.period, v_project.member_budget_period);
+        spent_usd := coalesce(v_budget.spent_usd, 0);
+        remaining_usd := greatest(budget_usd - spent_usd - coalesce(v_budget.held_usd, 0), 0);
+        window_end := nullif(v_budget.window_end, 'infinity');
+    end if;
+    select a.cost_usd, a.status, a.note into requested_usd, request_status, request_note
+    from devart.approvals a
+    where a.subject_id = v_budget.id and a.subject = 'allowance'
+      and (a.status = 'PENDING' or a.created_at > now() - interval '30 days')
+    order by a.id desc limit 1;
+    stores_personal_prompts := v_project.stores_personal_prompts;
+    prompt_role := v_project.prompt_role;
+    return next;
+end
+$$;
+
+-- The text that approvers decide about.
+create or replace function devart_private.allowance_terms(
+    p_budget devart.budgets, p_member text, p_usd numeric, p_reason text
+)
+returns bytea language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select convert_to(concat_ws(E'\n',
+        format('Raise the budget of %s by $%s%s.', p_member, p_usd,
+            ' for this ' || nullif(p_budget.period, 'none')),
+        format('Spent so far: $%s of $%s.',
+            trim_scale(p_budget.spent_usd), trim_scale(p_budget.budget_usd)),
+        'Reason: ' || regexp_replace(p_reason, '[[:space:]]+', ' ', 'g')), 'UTF8')
+$$;
+
+-- Errors: 22023, 42501 not a member, 55000 no budget, a pending request or an archived project.
+create or replace function devart.request_allowance(amount_usd numeric, reason text default null)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.person_with_role();
+    v_project_id uuid := devart.current_project();
+    v_member text := (
+        select coalesce(u.email, u.id::text) from auth.users u where u.id = v_user_id);
+    v_budget devart.budgets;
+    v_id uuid;
+begin
+    perform devart_private.require_active_project(v_project_id);
+    perform devart_private.check_amount('amount_usd', amount_usd, 1e9);
+    perform devart_private.check_length('reason', reason, 500);
+    if (amount_usd >= 0.01) is not true then
+        perform devart_private.refuse_argument('amount_usd', 'must be at least 0.01');
+    end if;
+    amount_usd := trim_scale(round(amount_usd, 6));
+    v_id := devart_private.member_budget(v_project_id, v_user_id);
+    select n.* into v_budget from devart.budgets b, devart_private.budget_now(b) n
+    where b.id = v_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'amount_usd', 'You have no budget of your own in this project to raise.', '55000');
+    end if;
+    insert into devart.approvals as a (
+        project_id, subject, subject_id, digest, action, summary, cost_usd, quorum, requested_by,
+        expires_at)
+    select v_project_id, 'allowance', v_budget.id, sha256(t.terms), t.terms,
+        format('%s asks for $%s more', v_member, amount_usd), amount_usd,
+        devart_private.setting_number('approval_quorum')::int, v_user_id,
+        least(v_budget.window_end, now() + make_interval(
+            secs => devart_private.setting_number('approval_expiry_seconds')::float8))
+    from devart_private.allowance_terms(v_budget, v_member, amount_usd, reason) as t (terms)
+    on conflict do nothing
+    returning a.id into v_id;
+    if not found then
+        perform devart_private.refuse_argument(
+            'amount_usd', 'Your earlier request is still waiting for a decision.', '55000');
+    end if;
+    return v_id;
+end
+$$;
+
+create or replace function devart_private.approval_decisions_allowance()
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '{approve,reject}'::text[]
+$$;
+
+-- Always, so that the request can still be rejected after its budget is removed.
+create or replace function devart_private.approval_is_current_allowance(p_approval devart.approvals)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select true
+$$;
+
+-- Errors: 55000 the budget has been removed.
+create or replace function devart_private.approval_granted_allowance(
+    p_approval devart.approvals, p_substitute uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart_private.lock_budgets(array[p_approval.subject_id], true);
+    if not found then
+        perform devart_private.refuse_argument(
+            'approval_id', 'The member''s budget has been removed. Reject the request.', '55000');
+    end if;
+    perform devart_private.raise_limit(p_approval.subject_id, p_approval.cost_usd);
+end
+$$;
+
+-- Nothing waits for the decision. The member reads it in my_allowance.
+create or replace function devart_private.approval_rejected_allowance(
+    p_approval devart.approvals, p_why text
+)
+returns void language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select
 $$;
 reset role;
 commit;
@@ -30648,20 +34367,20 @@ begin
              select left(min(p.id::text), 24) || right(gen_random_uuid()::text, 12) as id,
                     p.service_id, p.window_id, p.budget_window_ids, p.delegated_from, p.is_spent,
                     date_trunc(''day'', p.created_at, ''UTC'') as day, sum(p.usd) as usd,
-                    count(*) as rows
+                    count(*) as rows, p.project_id
              from parts p
              group by p.service_id, p.window_id, p.budget_window_ids, p.delegated_from, p.is_spent,
-                      date_trunc(''day'', p.created_at, ''UTC'')
+                      date_trunc(''day'', p.created_at, ''UTC''), p.project_id
          ), summed as (
              insert into devart_private.charges_kept (
                  id, service_id, window_id, budget_window_ids, delegated_from, created_at,
-                 amount_usd, kind, reason)
+                 amount_usd, kind, reason, project_id)
              select s.id::uuid, s.service_id, s.window_id, s.budget_window_ids, s.delegated_from,
                     s.day,
                     case when s.is_spent then s.usd else abs(s.usd) end,
                     case when s.is_spent then ''settle'' when s.usd > 0 then ''hold''
                          else ''release'' end::devart.charge_kind,
-                    format(''sum of %%s rows'', s.rows)
+                    format(''sum of %%s rows'', s.rows), s.project_id
              from sums s where s.usd <> 0
          )
          select count(*) over (), (b.c).id from batch b order by (b.c).id desc limit 1', p_part)
@@ -30798,17 +34517,19 @@ begin;
 create index if not exists task_events_at_idx on devart.task_events
     using brin (at) with (pages_per_range = 32, autosummarize = on);
 
+drop function if exists devart_private.ended_between(timestamptz, timestamptz);
+
 -- Tasks that were done or failed after one time and up to another, by the hour. Beside a long
 -- history Postgres would start processes for it, each time that somebody looks at the Overview.
 create or replace function devart_private.ended_between(p_after timestamptz, p_to timestamptz)
-returns table (hour timestamptz, done bigint, failed bigint) language sql stable
+returns table (hour timestamptz, done bigint, failed bigint, project_id uuid) language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select date_trunc('hour', e.at, 'UTC'), count(*) filter (where e.to_status = 'DONE'),
-           count(*) filter (where e.to_status = 'FAILED')
+           count(*) filter (where e.to_status = 'FAILED'), e.project_id
     from devart.task_events e
     where e.at > p_after and e.at <= p_to and e.to_status in ('DONE', 'FAILED')
-    group by 1
+    group by 1, e.project_id
 $$;
 
 -- Counts those of the next hour at most, up to a minute ago. (What commits later than that
@@ -30827,9 +34548,10 @@ begin
         return 0;
     end if;
     with added as (
-        insert into devart_private.task_hours as h (hour, done, failed)
-        select e.hour, e.done, e.failed from devart_private.ended_between(v_from, v_to) e
-        on conflict (hour) do update
+        insert into devart_private.task_hours as h (hour, done, failed, project_id)
+        select e.hour, e.done, e.failed, e.project_id
+        from devart_private.ended_between(v_from, v_to) e
+        on conflict (project_id, hour) do update
             set done = h.done + excluded.done, failed = h.failed + excluded.failed
         returning 1
     )
@@ -30848,17 +34570,21 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     with part (hour, done, failed, usd) as (
         select h.hour, h.done, h.failed, 0 from devart_private.task_hours h
         where h.hour > now() - make_interval(hours => p_hours)
+          and h.project_id = (select devart.current_project())
         union all
         select e.hour, e.done, e.failed, 0
         from devart_private.ended_between(
             (select greatest(m.ended_tasks_counted_to, now() - interval '15 minutes')
              from devart_private.maintenance m), 'infinity') e
+        where e.project_id = (select devart.current_project())
         union all
         select h.hour, 0, 0, h.spent_usd from devart.usage_hours h
         where h.hour > now() - make_interval(hours => p_hours)
+          and h.project_id = (select devart.current_project())
         union all
         select date_trunc('hour', c.created_at, 'UTC'), 0, 0, c.amount_usd from devart.charges c
         where c.id > devart_private.summed_up_to()
+          and c.project_id = (select devart.current_project())
           and c.kind in ('settle', 'overage', 'adjustment')
     )
     select s, coalesce(sum(p.done), 0)::bigint, coalesce(sum(p.failed), 0)::bigint,
@@ -31204,6 +34930,40 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
+-- What the routing keys of a project begin with. With the longest project name and capabilities, a
+-- queue's name has 254 of the 255 bytes that RabbitMQ allows.
+create or replace function devart_private.routing_prefix(p_project_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_project_id = devart.default_project() then
+        return '';
+    end if;
+    return (select 'p.' || p.name || '.' from devart.projects p where p.id = p_project_id);
+end
+$$;
+
+-- Without a search_path, so that Postgres inlines it.
+create or replace function devart_private.lane_key(p_project_id uuid, p_capabilities text[])
+returns text language sql stable as $$
+    select devart_private.routing_prefix(p_project_id)
+        operator(pg_catalog.||) devart_private.task_routing_key(p_capabilities)
+$$;
+
+-- The queues of the lanes that an agent can serve, as a JSON array.
+create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_agg(
+            'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
+            order by l.id)
+        from devart_private.lanes l
+        where l.project_id = p_project_id and l.required_capabilities <@ p_capabilities);
+end
+$$;
+
 -- Whether anybody delivers messages about tasks. Asked once per statement, since it is usually the
 -- whole cost.
 create or replace function devart_private.task_messages_wanted()
@@ -31221,8 +34981,8 @@ begin
     select 'rabbitmq.task', jsonb_build_object(
         'kind', p_kind, 'task_id', t.id,
         'attempt', case p_kind when 'dead' then t.attempt else t.attempt + 1 end,
-        'title', t.title, 'priority', t.priority,
-        'routing_key', devart_private.task_routing_key(t.required_capabilities), 'run_at', t.run_at,
+        'title', t.title, 'priority', t.priority, 'run_at', t.run_at,
+        'routing_key', devart_private.lane_key(t.project_id, t.required_capabilities),
         'reason', case p_kind when 'dead' then t.last_error end, 'traceparent', t.traceparent,
         'trust', t.trust)
     from unnest(p_task_ids) with ordinality as u (task_id, place)
@@ -31260,7 +35020,7 @@ create or replace trigger tasks_after_edit_invite after update of priority, requ
 create or replace function devart_private.task_lanes(waiting_seconds float8)
 returns table (routing_key text, has_waiting boolean) language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.task_routing_key(l.required_capabilities),
+    select devart_private.lane_key(l.project_id, l.required_capabilities),
     not backlog.is_there and exists (
         select from unnest(enum_range(null::devart.task_priority)) p
         cross join lateral (
@@ -31286,7 +35046,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if devart_private.task_messages_wanted() then
         insert into devart_private.retired_lanes (routing_key)
-        select distinct devart_private.task_routing_key(g.required_capabilities) from gone g
+        select distinct devart_private.lane_key(g.project_id, g.required_capabilities) from gone g
         on conflict do nothing;
     end if;
     return null;
@@ -31304,7 +35064,7 @@ returns setof text language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.retired_lanes r
     using devart_private.lanes l
-    where r.routing_key = devart_private.task_routing_key(l.required_capabilities);
+    where r.routing_key = devart_private.lane_key(l.project_id, l.required_capabilities);
     select r.routing_key from devart_private.retired_lanes r order by r.retired_at limit 1000
 $$;
 
@@ -31332,7 +35092,7 @@ begin
     from devart_private.lanes l
     join devart.tasks t on t.lane_id = l.id and t.status = 'TODO'
     where invite_waiting_tasks.routing_keys is null
-       or devart_private.task_routing_key(l.required_capabilities)
+       or devart_private.lane_key(l.project_id, l.required_capabilities)
           = any (invite_waiting_tasks.routing_keys);
     perform devart_private.send_task_messages('invite', v_task_ids);
     return coalesce(cardinality(v_task_ids), 0);
@@ -31377,10 +35137,11 @@ returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.agent_may_listen(agent_may_take_from.agent_id) and exists (
         select from devart.agents a
-        join devart_private.lanes l on l.required_capabilities <@ a.capabilities
+        join devart_private.lanes l
+            on l.project_id = a.project_id and l.required_capabilities <@ a.capabilities
         where a.id = agent_may_take_from.agent_id
           and agent_may_take_from.queue
-              = 'tasks.' || devart_private.task_routing_key(l.required_capabilities)
+              = 'tasks.' || devart_private.lane_key(l.project_id, l.required_capabilities)
     )
 $$;
 reset role;
@@ -32176,13 +35937,29 @@ set search_path = pg_catalog, pg_temp as $$
     order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
 $$;
 
+-- The project that a repository's event goes to: that of the event's rule, else that of the rule
+-- for pull requests, else "default".
+create or replace function devart_private.project_of_repository(
+    p_repository text, p_event text default 'pull_request', p_action text default null
+)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        (devart_private.rule_of_repository(p_repository, p_event, p_action)).project_id,
+        (devart_private.rule_of_repository(p_repository, 'pull_request')).project_id,
+        devart.default_project())
+$$;
+
 -- Sets the rule of a repository (owner/name), of all others of an owner (owner/*), or of all others
 -- (*); there is one for each event: pull_request, or any that devart does not read itself, by
 -- GitHub's name of it, and with an action for that alone (issues.opened). workflow: the name of the
 -- one that is started. Otherwise required_capabilities are those of a single task. priority: of
 -- that task, or of those of the workflow whose template says none. trust: internal if people who
--- may push there are to be trusted as one's own; what others may cause never is. For admins.
--- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 42501.
+-- may push there are to be trusted as one's own; what others may cause never is.
+-- The work is created in the current project. For admins of the installation, since a rule gives
+-- its project access to the repository.
+-- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow,
+-- 23505 another project has this rule, 42501.
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default 'CRITICAL',
@@ -32193,10 +35970,12 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_column
 declare
     v_rule devart.github_rules;
+    v_project_id uuid := devart.current_project();
     v_event text := coalesce(set_github_rule.event, 'pull_request');
     v_capabilities devart.task_capabilities := set_github_rule.required_capabilities;
 begin
-    perform devart_private.require_admin('people');
+    perform devart_private.require_installation_admin();
+    perform devart_private.require_active_project(v_project_id);
     if not coalesce(set_github_rule.repository
         ~ '^([A-Za-z0-9._-]{1,100}/([A-Za-z0-9._-]{1,100}|[*])|[*])$', false) then
         perform devart_private.refuse_argument('repository', 'must be owner/name, owner/* or *');
@@ -32211,7 +35990,7 @@ begin
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
             'workflow', 'Specify exactly one of workflow and required_capabilities.');
-    elsif devart_private.newest_workflow(set_github_rule.workflow) is null
+    elsif devart_private.newest_workflow(set_github_rule.workflow, v_project_id) is null
           and set_github_rule.workflow is not null then
         perform devart_private.refuse_argument(
             'workflow',
@@ -32232,18 +36011,27 @@ begin
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
             trust = excluded.trust, updated_at = now()
+    where r.project_id = excluded.project_id
     returning r.* into v_rule;
+    if not found then
+        perform devart_private.refuse_argument('repository', format(
+            'The project "%s" has a rule for %s of %s. Remove it there first.',
+            p.name, r.event, r.repository), '23505')
+        from devart.github_rules r join devart.projects p on p.id = r.project_id
+        where lower(r.repository) = lower(set_github_rule.repository) and r.event = v_event;
+    end if;
     return v_rule;
 end
 $$;
 
--- Ends a rule; what it began goes on. For admins. Errors: P0002, 42501.
+-- Ends a rule; what it began goes on. For admins of the installation. Errors: P0002, 42501.
 create or replace function devart.delete_github_rule(id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    perform devart_private.require_admin('people');
-    delete from devart.github_rules r where r.id = delete_github_rule.id;
+    perform devart_private.require_installation_admin();
+    delete from devart.github_rules r
+    where r.id = delete_github_rule.id and devart_private.in_project(r.project_id);
     if not found then
         perform devart_private.refuse_argument(
             'id', format('No rule has the id %s.', delete_github_rule.id), 'P0002');
@@ -32293,6 +36081,8 @@ begin
             'unread', format('the payload is invalid: %s', left(p_problem, 500)));
     elsif v_answer is not null then
         return v_answer;
+    elsif devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer('ignored', 'the project of its rule is archived');
     end if;
     v_about := devart_private.github_event_payload(p_event, p_payload);
     if v_rule.workflow is null then
@@ -32340,12 +36130,13 @@ create or replace function devart_private.create_github_task(
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.tasks (
-        title, description, priority, required_capabilities, payload, trust, repository
+        title, description, priority, required_capabilities, payload, trust, repository, project_id
     )
     values (
         left(p_title, 500), p_about ->> 'url', coalesce(p_rule.priority, 'CRITICAL'),
         coalesce(p_rule.required_capabilities, '{code-review}'), p_about, p_trust,
-        case p_trust when 'external' then devart_private.github_name(p_about ->> 'repository') end)
+        case p_trust when 'external' then devart_private.github_name(p_about ->> 'repository') end,
+        coalesce(p_rule.project_id, devart.default_project()))
     returning id
 $$;
 
@@ -32359,7 +36150,7 @@ language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_run devart.workflow_runs;
-    v_workflow_id uuid := devart_private.newest_workflow(p_rule.workflow);
+    v_workflow_id uuid := devart_private.newest_workflow(p_rule.workflow, p_rule.project_id);
 begin
     if v_workflow_id is null then
         why_not := format('no version of the workflow %s can be started', p_rule.workflow);
@@ -32460,10 +36251,13 @@ begin
         return devart_private.github_answer(
             'ignored', 'a review of this head is under way', devart_private.task_of_link(v_link));
     end if;
+    v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
+    if devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer('ignored', 'the project of its rule is archived');
+    end if;
     if not devart_private.is_from_fork(p_about) then
         perform devart_private.take_name_from_forks(p_pull_request);
     end if;
-    v_rule := devart_private.rule_of_repository(p_pull_request.name, 'pull_request');
     v_trust := devart_private.trust_of_pull_request(v_rule, p_about);
     select null::uuid as run_id, null::text as why_not into v_begun;
     if v_rule.workflow is not null then
@@ -32948,10 +36742,28 @@ begin;
 -- Deliveries from outside: how pages show them, how GitHub is asked for them again, and when they
 -- are forgotten.
 
+-- A delivery is listed in the project of its task, else in that of its repository.
+create or replace function devart_private.deliveries_before_update()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.project_id := coalesce(
+        (select t.project_id from devart.tasks t where t.id = new.task_id),
+        case when new.repository is not null then
+            devart_private.project_of_repository(new.repository, new.event, new.action) end,
+        new.project_id);
+    return new;
+end
+$$;
+create or replace trigger deliveries_before_update before update of task_id, repository
+    on devart_private.webhook_deliveries
+    for each row execute function devart_private.deliveries_before_update();
+
 -- (Dropped: it had fewer columns.)
 drop function if exists devart.webhook_deliveries(uuid, int);
 
--- The newest first, for who may see all: at most max_rows (1 to 1000), of those before an id.
+-- The deliveries of the current project; in "default", admins of the installation see all.
+-- The newest first: at most max_rows (1 to 1000), of those before an id.
 -- reason: why no work came of one, or what is to be known of the work that did.
 -- Errors: 22023 max_rows out of range.
 create function devart.webhook_deliveries(
@@ -32964,9 +36776,13 @@ returns table (
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_shows_all boolean := v_project_id = devart.default_project()
+        and (not devart_private.is_api_caller() or devart.installation_role() = 'admin');
 begin
     perform devart_private.check_max_rows(webhook_deliveries.max_rows);
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(v_project_id) then
         return;
     end if;
     return query
@@ -32974,13 +36790,15 @@ begin
         d.reason, d.repository, d.pull_number, d.action, r.asked_at
     from devart_private.webhook_deliveries d
     left join devart_private.github_redeliveries r on r.guid = d.delivery_id
-    where webhook_deliveries.before is null or d.id < webhook_deliveries.before
+    where (v_shows_all or d.project_id = v_project_id)
+      and (webhook_deliveries.before is null or d.id < webhook_deliveries.before)
     order by d.id desc limit webhook_deliveries.max_rows;
 end
 $$;
 
 -- Asks GitHub to make a delivery again, which it names by a UUID or a number, whatever became of it
--- here: one that work came of makes no more. For people who supervise.
+-- here: one that work came of makes no more. For supervisors. Those outside "default" can ask
+-- only for the deliveries of their project.
 -- Errors: 22023 delivery_id, 55000 no bridge to GitHub is there to ask, 42501.
 create or replace function devart.redeliver_github(delivery_id text)
 returns void language plpgsql security definer
@@ -32990,6 +36808,13 @@ declare
         then redeliver_github.delivery_id::bigint end;
 begin
     perform devart_private.require_supervisor('people');
+    if not devart.may_administer('people', 'supervisor') and not exists (
+        select from devart_private.webhook_deliveries d
+        where d.source = 'github' and d.delivery_id = redeliver_github.delivery_id
+          and devart_private.in_project(d.project_id)
+    ) then
+        perform devart_private.require_installation_admin();
+    end if;
     if v_number is null and not coalesce(
         redeliver_github.delivery_id ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', false) then
         perform devart_private.refuse_argument(
@@ -33426,6 +37251,9 @@ begin
         perform devart_private.refuse_argument('repository', 'must be owner/name');
     elsif p_pull_number is null or p_pull_number < 1 then
         perform devart_private.refuse_argument('pull_number', 'must be a number above 0');
+    elsif not devart_private.in_project(devart_private.project_of_repository(p_repository)) then
+        perform devart_private.refuse_argument('repository', format(
+            'is not covered by a rule or an App installation: %s', p_repository), 'P0002');
     end if;
     select p.* into v_pull_request from devart_private.pull_requests p
     where lower(p.name) = lower(p_repository)
@@ -33475,6 +37303,8 @@ begin
     end if;
     select l.* into v_link from devart_private.github_links l
     where l.id = (devart_private.link_of_task(p_task_id)).id
+      and devart_private.in_project(
+          (select t.project_id from devart.tasks t where t.id = p_task_id))
     for no key update;
     if not found then
         perform devart_private.refuse_argument(
@@ -33985,10 +37815,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_link devart_private.github_links;
 begin
-    if not devart_private.sees_all() and not devart.is_my_task(task_pull_request.task_id) then
+    if not devart_private.sees_project(devart.current_project())
+       and not devart.is_my_task(task_pull_request.task_id) then
         raise exception 'you do not have access to this task' using errcode = '42501';
     end if;
-    if not exists (select from devart.tasks t where t.id = task_pull_request.task_id) then
+    if not exists (
+        select from devart.tasks t
+        where t.id = task_pull_request.task_id and devart_private.in_project(t.project_id)
+    ) then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', task_pull_request.task_id), 'P0002');
     end if;
@@ -34161,11 +37995,12 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_caller uuid := devart.my_user_id();
 begin
-    if not devart_private.sees_all() or devart.my_account_id() is not null then
+    if not devart_private.sees_project(devart.current_project())
+       or devart.my_account_id() is not null then
         raise exception 'only users with a role may do this' using errcode = '42501';
     end if;
     if p_user_id is distinct from v_caller and p_user_id is not null then
-        perform devart_private.require_admin();
+        perform devart_private.require_installation_admin();
     end if;
     if coalesce(p_user_id, v_caller) is null then
         perform devart_private.refuse_argument(
@@ -34192,7 +38027,7 @@ begin
     if devart_private.is_api_caller() and v_user_id is distinct from devart.my_user_id() then
         raise exception 'users may link only their own account' using errcode = '42501';
     end if;
-    if not exists (select from devart.user_roles r where r.user_id = v_user_id) then
+    if devart_private.role_in(devart_private.home_project(v_user_id), v_user_id) is null then
         perform devart_private.refuse_argument(
             'user_id', format('User %s does not exist or has no role.', v_user_id), 'P0002');
     end if;
@@ -34334,10 +38169,12 @@ set search_path = pg_catalog, pg_temp as $$
                 select coalesce(jsonb_agg(s), '[]') from (
                     select s.scope, s.scope_id, s.reason,
                         case s.scope
+                            when 'all' then
+                                (select p.name from devart.projects p where p.id = s.project_id)
                             when 'agent' then
                                 (select a.name from devart.agents a where a.id = s.scope_id)
                             when 'service' then
-                                (select r.name from devart.service_registry r
+                                (select r.name from devart.service_status r
                                  where r.id = s.scope_id)
                             when 'task' then
                                 (select t.title from devart.tasks t where t.id = s.scope_id)
@@ -34428,34 +38265,16 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart_private.telegram_questions;
-    v_decided jsonb;
+    v_approval devart.approvals;
 begin
     v_question := devart_private.question_of_telegram(p_arguments);
-    if p_arguments ->> 'decision' = 'approve' and not (
-        select (devart_private.approval_in_words(a) ->> 'is_whole')::boolean
-        from devart.approvals a where a.id = v_question.approval_id
-    ) then
-        raise exception using errcode = '55000', message = format(
-            'the request is not shown in full here: review it with devart inbox %s, and '
-            'approve there',
-            v_question.approval_id);
-    end if;
-    v_decided := devart_private.as_person(p_person, $sql$
-        select jsonb_build_object(
-            'status', d.status, 'quorum', d.quorum, 'decision', $1 ->> 'decision')
-        from devart.decide_approval(
-            ($1 ->> 'approval_id')::uuid, $1 ->> 'decision', $1 ->> 'comment',
-            delegate_to => ($1 ->> 'delegate_to')::uuid) d
-        $sql$, jsonb_build_object(
-            'approval_id', v_question.approval_id, 'decision', p_arguments ->> 'decision',
-            'comment', p_arguments ->> 'comment',
-            -- Nobody learns here who has an account.
-            'delegate_to', case when p_arguments ? 'email' then coalesce(
-                devart_private.user_of(p_arguments ->> 'email'),
-                '00000000-0000-0000-0000-000000000000') end));
-    -- By a statement of its own, which sees the vote.
-    return v_decided || jsonb_build_object('votes', (
-        select count(*) from devart_private.votes_for(v_question.approval_id)));
+    select a.* into v_approval from devart.approvals a where a.id = v_question.approval_id;
+    return devart_private.decide_from_chat(
+        p_person, v_approval, p_arguments ->> 'decision', p_arguments ->> 'comment',
+        -- Nobody learns here who has an account.
+        case when p_arguments ? 'email' then coalesce(
+            devart_private.user_of(p_arguments ->> 'email'),
+            '00000000-0000-0000-0000-000000000000') end);
 end
 $$;
 
@@ -34466,10 +38285,17 @@ create or replace function devart_private.do_by_telegram(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform set_config('devart.project', l.chosen_project, true)
+    from devart_private.telegram_links l
+    where l.user_id = p_person and l.chosen_project is not null;
     case p_command
+    when 'project' then
+        return devart_private.choose_telegram_project(p_person, p_arguments ->> 'name');
     when 'stop' then
         return devart_private.as_person(p_person, $sql$
-            select to_jsonb(s) from devart.emergency_stop($1 ->> 'reason') s
+            select to_jsonb(s) || jsonb_build_object(
+                'name', (select p.name from devart.projects p where p.id = s.project_id))
+            from devart.emergency_stop($1 ->> 'reason') s
             $sql$, p_arguments);
     when 'pause' then
         return devart_private.as_person(p_person, $sql$
@@ -34527,7 +38353,8 @@ begin
             then '{"command": "hint", "did": null}'::jsonb end;
     end if;
     -- Who lost the role may still leave, to link another account.
-    if p_command <> 'unlink' and devart_private.role_of_principal('user:' || v_person) is null then
+    if p_command <> 'unlink'
+       and devart_private.role_in(devart_private.home_project(v_person), v_person) is null then
         raise exception 'your account has no role any more' using errcode = '42501';
     end if;
     return jsonb_build_object('command', p_command, 'did', devart_private.do_by_telegram(
@@ -34613,6 +38440,64 @@ begin
     get diagnostics v_strangers = row_count;
     delete from devart_private.telegram_link_codes c where c.expires_at < now();
     return v_updates + v_strangers;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/723_telegram_projects.sql ----
+
+begin;
+-- Projects in Telegram. The chats of TELEGRAM_CHAT_ID belong to the project "default". The members
+-- of other projects are notified in their private chats.
+
+create or replace function devart_private.alerts_to_telegram_members()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.setting('outbox_topics') ? 'telegram.alert' then
+        return null;
+    elsif new.kind = 'approval_requested' then
+        perform devart_private.ask_in_telegram((new.payload ->> 'approval_id')::uuid, m.user_id)
+        from devart.project_members m
+        where m.project_id = new.project_id
+          and devart_private.role_in(m.project_id, m.user_id) <= 'supervisor';
+        return null;
+    end if;
+    perform devart_private.write_to_telegram('alerts ' || l.telegram_user_id, jsonb_build_object(
+        'kind', 'member_alert', 'chat', l.telegram_user_id::text, 'project', p.name,
+        'alert', jsonb_build_object('kind', new.kind) || new.payload))
+    from devart.projects p
+    join devart.project_members m on m.project_id = p.id
+    join devart_private.telegram_links l on l.user_id = m.user_id
+    where p.id = new.project_id and devart_private.role_in(p.id, m.user_id) is not null;
+    return null;
+end
+$$;
+
+create or replace trigger alerts_to_telegram_members after insert on devart.alerts
+    for each row when (new.project_id <> devart.default_project())
+    execute function devart_private.alerts_to_telegram_members();
+
+-- Chooses the project of the user's commands, unless p_name is empty, and returns its name.
+-- Errors: 42501 not one of the user's projects.
+create or replace function devart_private.choose_telegram_project(p_user_id uuid, p_name text)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_name <> '' then
+        update devart_private.telegram_links l set chosen_project = p.name
+        from devart.projects p
+        where l.user_id = p_user_id and p.name = p_name
+          and devart_private.role_in(p.id, p_user_id) is not null;
+        if not found then
+            perform devart_private.refuse_project(p_name);
+        end if;
+    end if;
+    return (
+        select jsonb_build_object('name', coalesce(l.chosen_project, p.name))
+        from devart_private.telegram_links l, devart.projects p
+        where l.user_id = p_user_id and p.id = devart_private.home_project(p_user_id));
 end
 $$;
 reset role;
@@ -34759,6 +38644,295 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/725_slack_settings.sql ----
+
+begin;
+-- What users set up for Slack: the link to their account, and a project's channel. Link codes have
+-- the same form as Telegram's.
+
+-- The calling user. Errors: 42501 for any other caller, and for a user without a role.
+create or replace function devart_private.slack_link_owner()
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart.my_user_id() is null or devart.get_my_role() is null then
+        raise exception 'only users with a role may do this' using errcode = '42501';
+    end if;
+    return devart.my_user_id();
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart.create_slack_link_code(out code text, out expires_at timestamptz)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_own_account();
+    code := devart_private.new_telegram_code();
+    expires_at := now() + interval '10 minutes';
+    insert into devart_private.slack_link_codes (user_id, code_hash, expires_at)
+    values (devart_private.slack_link_owner(), devart_private.telegram_code_hash(code),
+            create_slack_link_code.expires_at)
+    on conflict (user_id) do update
+        set code_hash = excluded.code_hash, expires_at = excluded.expires_at;
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart.unlink_slack()
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.slack_link_owner();
+begin
+    delete from devart_private.slack_link_codes c where c.user_id = v_user_id;
+    delete from devart_private.slack_links l where l.user_id = v_user_id;
+    return found;
+end
+$$;
+
+-- Errors: 42501, 22023.
+create or replace function devart.set_slack_channel(channel text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+begin
+    perform devart_private.require_admin('settings');
+    if set_slack_channel.channel is null then
+        delete from devart_private.slack_channels c where c.project_id = v_project_id;
+        return;
+    elsif set_slack_channel.channel !~ '^[CG][A-Z0-9]{6,30}$' then
+        perform devart_private.refuse_argument('channel',
+            'must be a channel ID such as C0123456789, which Slack shows in the channel details');
+    elsif devart_private.is_api_caller() and exists (
+        select from devart_private.slack_channels c
+        where c.channel = set_slack_channel.channel and c.project_id <> v_project_id
+          and devart_private.role_in(c.project_id, devart.my_user_id()) is distinct from 'admin'
+    ) then
+        perform devart_private.refuse_argument('channel',
+            'Another project uses this channel. Only an admin of both projects can share it.');
+    end if;
+    insert into devart_private.slack_channels (project_id, channel)
+    values (v_project_id, set_slack_channel.channel)
+    on conflict (project_id) do update set channel = excluded.channel;
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart.slack_status(
+    out is_enabled boolean, out channel text, out is_linked boolean
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+begin
+    if not devart_private.sees_project(v_project_id) then
+        raise exception 'only users with a role may do this' using errcode = '42501';
+    end if;
+    is_enabled := devart_private.setting('outbox_topics') ? 'notify.slack';
+    channel := (
+        select c.channel from devart_private.slack_channels c where c.project_id = v_project_id);
+    is_linked := exists (
+        select from devart_private.slack_links l where l.user_id = devart.my_user_id());
+end
+$$;
+
+create or replace trigger slack_links_audit after insert or update or delete
+    on devart_private.slack_links
+    for each row execute function devart_private.audit();
+
+create or replace trigger slack_channels_audit after insert or update or delete
+    on devart_private.slack_channels
+    for each row execute function devart_private.audit();
+reset role;
+commit;
+
+-- ---- sql/idempotent/726_slack_messages.sql ----
+
+begin;
+-- Messages to Slack. New ones have their channel as the outbox key, so they stay in order while
+-- Slack rate-limits it. Updates have the approval's id, so they do not wait behind those.
+
+create or replace function devart_private.alerts_to_slack()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.enqueue('notify.slack', c.channel, jsonb_build_object(
+        'channel', c.channel) || case new.kind
+        when 'approval_requested' then jsonb_build_object('approval', new.payload -> 'approval_id')
+        else jsonb_build_object('alert', jsonb_build_object(
+            'project', p.name, 'payload', jsonb_build_object('kind', new.kind) || new.payload)) end)
+    from devart_private.slack_channels c join devart.projects p on p.id = c.project_id
+    where c.project_id = new.project_id;
+    return null;
+end
+$$;
+
+create or replace trigger alerts_to_slack after insert on devart.alerts
+    for each row execute function devart_private.alerts_to_slack();
+
+create or replace function devart_private.refresh_slack_messages(p_approval_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.enqueue('notify.slack', m.approval_id::text, jsonb_build_object(
+        'channel', m.channel, 'approval', m.approval_id))
+    from devart_private.slack_messages m where m.approval_id = p_approval_id;
+end
+$$;
+
+create or replace function devart_private.approvals_to_slack()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refresh_slack_messages(new.id);
+    return null;
+end
+$$;
+
+create or replace trigger approvals_to_slack after update of status, last_vote_at
+    on devart.approvals
+    for each row when (
+        (old.status, old.last_vote_at) is distinct from (new.status, new.last_vote_at)
+    )
+    execute function devart_private.approvals_to_slack();
+
+-- The request as a channel should show it now, and the ts of the message to update, if there is
+-- one. No row if there is nothing to send. Errors: 42501.
+create or replace function devart_private.slack_request(p_approval_id uuid, p_channel text)
+returns table (question jsonb, digest text, state text, ts text)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_bridge_of('notify.slack');
+    return query
+    select w.words || jsonb_build_object('question_id', a.id, 'voter_names', (
+            select string_agg(coalesce(u.email, 'an operator'), ', ')
+            from jsonb_array_elements_text(w.words -> 'voters') as v (id)
+            left join auth.users u on u.id = v.id::uuid)),
+        encode(a.digest, 'hex'), w.words ->> 'state', m.ts
+    from devart.approvals a
+    cross join lateral devart_private.approval_in_words(a) as w (words)
+    left join devart_private.slack_messages m on m.approval_id = a.id and m.channel = p_channel
+    where a.id = p_approval_id
+      and coalesce(m.shown <> w.words ->> 'state', (w.words ->> 'is_open')::boolean);
+end
+$$;
+
+-- Records what a message shows. The approval is locked, so either this sees a concurrent vote, or
+-- that vote's trigger sees the message. Errors: 42501.
+create or replace function devart_private.slack_request_shown(
+    p_approval_id uuid, p_channel text, p_ts text, p_state text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_words jsonb;
+begin
+    perform devart_private.require_bridge_of('notify.slack');
+    select a.* into v_approval from devart.approvals a where a.id = p_approval_id for share;
+    if not found then
+        return;
+    end if;
+    insert into devart_private.slack_messages (approval_id, channel, ts, shown)
+    values (p_approval_id, p_channel, p_ts, p_state)
+    on conflict (approval_id, channel) do update set ts = excluded.ts, shown = excluded.shown;
+    v_words := devart_private.approval_in_words(v_approval);
+    if v_words ->> 'state' <> p_state then
+        perform devart_private.refresh_slack_messages(p_approval_id);
+    elsif not (v_words ->> 'is_open')::boolean then
+        delete from devart_private.slack_messages m
+        where m.approval_id = p_approval_id and m.channel = p_channel;
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/727_slack_actions.sql ----
+
+begin;
+-- What users do in Slack. Each function returns the reply that only this user sees.
+
+-- A user who is linked must unlink first, so that a code from somebody else cannot make them act
+-- for another account. Errors: 42501.
+create or replace function devart_private.link_slack_user(p_slack_user text, p_code text)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_hash bytea := devart_private.telegram_code_hash(p_code);
+    v_user_id uuid;
+begin
+    perform devart_private.require_bridge_of('notify.slack');
+    if exists (select from devart_private.slack_links l where l.slack_user = p_slack_user) then
+        return 'You are already linked. Send /devart unlink first.';
+    end if;
+    perform devart_private.lock_user(c.user_id) from devart_private.slack_link_codes c
+    where c.code_hash = v_hash;
+    delete from devart_private.slack_link_codes c
+    where c.code_hash = v_hash and c.expires_at > now()
+    returning c.user_id into v_user_id;
+    if not found then
+        return 'The code is invalid or has expired. A code works once, for ten minutes.';
+    end if;
+    insert into devart_private.slack_links (slack_user, user_id) values (p_slack_user, v_user_id)
+    on conflict (user_id) do update set slack_user = excluded.slack_user, linked_at = now();
+    return (select format('Linked to %s.', u.email) from auth.users u where u.id = v_user_id);
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart_private.unlink_slack_user(p_slack_user text)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_bridge_of('notify.slack');
+    delete from devart_private.slack_links l where l.slack_user = p_slack_user;
+    return case when found then 'Unlinked.' else 'You are not linked.' end;
+end
+$$;
+
+-- Votes on the request whose message had this digest. Returns null if the vote counts, since the
+-- message will show it. Errors: 42501, and transient ones.
+create or replace function devart_private.decide_by_slack(
+    p_slack_user text, p_approval_id uuid, p_digest text, p_decision text, p_comment text
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid;
+    v_approval devart.approvals;
+begin
+    perform devart_private.require_bridge_of('notify.slack');
+    select l.user_id into v_user_id from devart_private.slack_links l
+    where l.slack_user = p_slack_user;
+    if not found then
+        return 'Your Slack account is not linked. Get a code in the console or with '
+            '"devart slack link", and send /devart link CODE.';
+    end if;
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and encode(a.digest, 'hex') = p_digest and a.status = 'PENDING';
+    if not found then
+        return 'This request is already decided or no longer open.';
+    end if;
+    begin
+        perform devart_private.decide_from_chat(v_user_id, v_approval, p_decision, p_comment);
+        return null;
+    exception when others then
+        if devart_private.is_of_the_moment(sqlstate) then
+            raise;
+        end if;
+        perform devart_private.refresh_slack_messages(p_approval_id);
+        return 'Your vote was not counted: ' || devart_private.refusal_in_words(sqlstate, sqlerrm);
+    end;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/730_sandboxes.sql ----
 
 begin;
@@ -34894,7 +39068,8 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (select from devart.stops) and exists (
-        select from devart.stops s, devart_private.line_of_work(null, p_sandbox.task_id) l
+        select from devart_private.stops_in(p_sandbox.project_id) s,
+            devart_private.line_of_work(null, p_sandbox.task_id) l
         where s.scope = 'all'
            or s.scope = 'agent' and s.scope_id = p_sandbox.agent_id
            or s.scope = 'service' and s.scope_id = p_sandbox.service_id
@@ -35318,7 +39493,8 @@ begin
         end if;
         return null;
     end if;
-    select t.* into v_task from devart.tasks t where t.id = p_task_id for no key update;
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and devart_private.in_project(t.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', p_task_id), 'P0002');
@@ -35374,6 +39550,10 @@ declare
 begin
     v_sandbox.agent_id := devart_private.agent_of_sandbox(request_sandbox.agent_id);
     perform devart_private.require_right_to_token(request_sandbox.task_id);
+    v_sandbox.project_id := a.project_id from devart.agents a where a.id = v_sandbox.agent_id;
+    if request_sandbox.task_id is null then
+        perform devart_private.require_active_project(v_sandbox.project_id);
+    end if;
     v_runner := devart_private.runner_at_work();
     v_sandbox.image := coalesce(
         request_sandbox.image, nullif(devart_private.setting('sandbox_image') #>> '{}', ''),
@@ -35400,14 +39580,15 @@ begin
     perform devart_private.check_sandbox_quota(v_sandbox.agent_id);
     insert into devart.agent_sandboxes as s (
         agent_id, task_id, image, resources, egress, runtime_class, ttl_seconds, expires_at,
-        idle_seconds, runner, enforced, requested_by, is_opened_by_people, approval_id, service_id
+        idle_seconds, runner, enforced, requested_by, is_opened_by_people, approval_id, service_id,
+        project_id
     ) values (
         v_sandbox.agent_id, v_sandbox.task_id, v_sandbox.image, v_sandbox.resources,
         v_sandbox.egress, v_sandbox.runtime_class, request_sandbox.ttl_seconds,
         clock_timestamp() + make_interval(secs => request_sandbox.ttl_seconds),
         devart_private.setting_number('sandbox_idle_seconds')::int, v_runner.runner,
         v_runner.enforced, devart.my_id(), v_sandbox.is_opened_by_people, v_sandbox.approval_id,
-        devart_private.service_of_sandboxes()
+        devart_private.service_of_sandboxes(), v_sandbox.project_id
     )
     returning s.* into v_sandbox;
     if v_task.id is not null then
@@ -35460,11 +39641,12 @@ create or replace function devart_private.note_management(
 )
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
-    insert into devart.audit_log (actor, action, table_name, row_id, after)
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
     select devart_private.actor(), p_action, 'agent_sandboxes', p_sandbox.id::text,
         coalesce(p_detail, jsonb_build_object(
             'agent_id', p_sandbox.agent_id, 'image', p_sandbox.image, 'egress', p_sandbox.egress,
-            'expires_at', p_sandbox.expires_at, 'reason', p_sandbox.reason))
+            'expires_at', p_sandbox.expires_at, 'reason', p_sandbox.reason)),
+        p_sandbox.project_id
     where devart.my_agent_id() is null
 $$;
 reset role;
@@ -35529,7 +39711,15 @@ create or replace function devart_private.hold_for_sandbox(p_sandbox devart.agen
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_answer jsonb := devart_private.reserve_for_agent(
+    v_answer jsonb;
+begin
+    if not devart_private.service_usable(p_sandbox.service_id, p_sandbox.project_id) then
+        return jsonb_build_object(
+            'admitted', false, 'code', 'disabled',
+            'reason', 'the service that pays for sandboxes is not shared with this project '
+                '(see devart budget share)');
+    end if;
+    v_answer := devart_private.reserve_for_agent(
         p_sandbox.service_id,
         devart_private.usage_of_sandbox(p_sandbox, greatest(1, least(
             devart_private.sandbox_portion(),
@@ -35539,7 +39729,6 @@ declare
         p_sandbox.agent_id, p_sandbox.task_id,
         -- One that is long in coming is looked after before, too.
         make_interval(secs => 3 * devart_private.sandbox_portion()));
-begin
     -- Nobody gives it back while the sandbox runs (pg_devart/src/money/hold.rs).
     update devart.holds h set for_sandbox = true
     where h.id = (v_answer ->> 'hold_id')::uuid;
@@ -35681,7 +39870,7 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.alert(p_kind, s.id::text, jsonb_build_object(
         'sandbox_id', s.id, 'agent_id', s.agent_id, 'agent', a.name, 'task_id', s.task_id,
-        'image', s.image, 'reason', s.reason))
+        'image', s.image, 'reason', s.reason), s.project_id)
     from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
     where s.id = p_id
 $$;
@@ -36039,7 +40228,8 @@ begin
     if v_me is null then
         perform devart_private.require_supervisor('agents');
     end if;
-    select s.* into v_sandbox from devart.agent_sandboxes s where s.id = p_id for no key update;
+    select s.* into v_sandbox from devart.agent_sandboxes s
+    where s.id = p_id and devart_private.in_project(s.project_id) for no key update;
     if not found then
         perform devart_private.refuse_argument(
             'sandbox_id', format('No sandbox has the id %s.', p_id), 'P0002');
@@ -36214,16 +40404,17 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
+    v_project_id uuid := devart.current_project();
     v_me uuid := devart.my_agent_id();
 begin
     perform devart_private.check_max_rows(find_sandboxes.max_rows);
-    if v_me is null and not devart_private.sees_all() then
+    if v_me is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
     if find_sandboxes.status is not null and find_sandboxes.task_id is null then
         return query
         select s.id from devart.agent_sandboxes s
-        where (v_me is null or s.agent_id = v_me)
+        where s.project_id = v_project_id and (v_me is null or s.agent_id = v_me)
           and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
           -- A range, and both in the order: by the id alone Postgres would go through all.
           and s.status >= find_sandboxes.status
@@ -36236,7 +40427,7 @@ begin
     end if;
     return query
     select s.id from devart.agent_sandboxes s
-    where (v_me is null or s.agent_id = v_me)
+    where s.project_id = v_project_id and (v_me is null or s.agent_id = v_me)
       and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
       and (find_sandboxes.task_id is null or s.task_id = find_sandboxes.task_id)
       and (find_sandboxes.status is null or s.status = find_sandboxes.status)
@@ -36453,9 +40644,10 @@ returns table (bridge text, kind text, payload jsonb, at timestamptz, state text
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
+    perform devart_private.visible_task(task_messages.task_id);
     return query
     select m.* from (
         select split_part(s.topic, '.', 1), a.kind, devart.readable_json(a.payload), a.created_at,
@@ -36466,7 +40658,7 @@ begin
         left join devart_private.outbox o on o.id = s.id::bigint
         where coalesce(
             a.payload ->> 'task_id', a.payload ->> 'subject_id', a.payload ->> 'scope_id'
-        ) = task_messages.task_id::text
+        ) = task_messages.task_id::text and devart_private.in_project(a.project_id)
         union all
         select 'rabbitmq', i.kind, jsonb_build_object('attempt', i.attempt), i.at, i.state
         from devart_private.invitations_to_task(task_messages.task_id) i
@@ -36477,6 +40669,964 @@ begin
             devart.task_pull_request(task_messages.task_id) -> 'said') s (said)
     ) m (bridge, kind, payload, at, state)
     order by m.at desc limit 100;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/765_finished_tasks.sql ----
+
+begin;
+-- Tells other systems about tasks that have just reached a final status. The extension calls this
+-- (pg_devart/src/tasks/finished.rs) only while one of these topics is enabled, once per batch.
+create or replace function devart_private.tasks_finished(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_topics jsonb := devart_private.setting('outbox_topics');
+begin
+    if v_topics ? 'notify.webhook' then
+        perform devart_private.emit_task_events(p_ids);
+    end if;
+    if v_topics ? 'notify.trace' then
+        perform devart_private.trace_tasks(p_ids);
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/770_trace_queue.sql ----
+
+begin;
+-- Queues finished tasks and calls for export as traces. A message only names a record. Its spans
+-- are built when it is sent (772_trace_spans.sql).
+
+-- A task that is retried by hand finishes again, so the message also names its latest event.
+create or replace function devart_private.trace_tasks(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.outbox (topic, payload)
+    select 'notify.trace', jsonb_build_object('kind', 'task', 'id', t.id, 'event', (
+        select max(e.id) from devart.task_events e where e.task_id = t.id))
+    from unnest(p_ids) as t (id);
+    perform devart_private.wake('notify.trace');
+end
+$$;
+
+create or replace function devart_private.trace_call()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.outcome <> 'running' and (tg_op = 'INSERT' or old.outcome = 'running')
+       and devart_private.setting('outbox_topics') ? 'notify.trace' then
+        perform devart_private.enqueue(
+            'notify.trace', null, jsonb_build_object('kind', tg_argv[0], 'id', new.id));
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger model_calls_trace after insert or update of outcome on devart.model_calls
+    for each row execute function devart_private.trace_call('model_call');
+
+create or replace trigger tool_calls_trace after insert or update of outcome on devart.tool_calls
+    for each row execute function devart_private.trace_call('tool_call');
+
+-- Bounds the backlog to the newest 50,000 messages, those in flight, and 100 dead letters. This is
+-- maintenance, so that it also happens while the exporter is down. Returns how many it deleted.
+create or replace function devart_private.trim_trace_backlog()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_ids bigint[];
+    v_count int;
+begin
+    v_ids := array(
+        select o.id from devart_private.outbox o
+        where o.topic = 'notify.trace' and o.buried_at is null
+        order by o.next_attempt_at desc, o.id desc offset 50000 limit 50000
+    ) || array(
+        select o.id from devart_private.outbox o
+        where o.topic = 'notify.trace' and o.buried_at is not null
+        order by o.id desc offset 100 limit 50000);
+    delete from devart_private.outbox d where d.id = any (array(
+        select o.id from devart_private.outbox o
+        where o.id = any (v_ids) and coalesce(o.lease_expires_at <= now(), true)
+        for update skip locked));
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/770_webhook_events.sql ----
+
+begin;
+-- The events of outgoing webhooks, written in the transaction that causes them.
+
+-- The enabled endpoints of a project that subscribe to an event type. No search_path of its own, so
+-- that it is inlined; callers pin theirs.
+create or replace function devart_private.webhook_subscribers(p_project_id uuid, p_type text)
+returns table (id uuid) language sql stable as $$
+    select e.id from devart_private.webhook_endpoints e
+    where e.project_id = p_project_id and e.disabled_reason is null
+      and e.events && array[p_type, pg_catalog.split_part(p_type, '.', 1) || '.*', '*']
+$$;
+
+create or replace function devart_private.emit_webhook_event(
+    p_project_id uuid, p_type text, p_page text, p_data jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.webhook_messages (endpoint_id, type, page, data)
+    select s.id, p_type, p_page, p_data
+    from devart_private.webhook_subscribers(p_project_id, p_type) s;
+    if found then
+        perform devart_private.wake('notify.webhook');
+    end if;
+end
+$$;
+
+-- The predicate of a sentence about a task, run or approval that has reached this status.
+create or replace function devart_private.outcome_in_words(p_status text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_status = 'DONE' then 'is done'
+        when p_status = 'PENDING' then 'needs approval'
+        when p_status in ('COMPLETED', 'FAILED', 'EXPIRED') then lower(p_status)
+        else 'was ' || lower(p_status) end
+$$;
+
+create or replace function devart_private.emit_task_events(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart_private.webhook_messages (endpoint_id, type, page, data)
+    select s.id, k.type, '/tasks/' || t.id, jsonb_build_object(
+        'message', format(
+            'Task "%s" %s.', t.title, devart_private.outcome_in_words(t.status::text)),
+        'task_id', t.id, 'title', t.title, 'status', t.status, 'attempt', t.attempt,
+        'agent', (select a.name from devart.agents a where a.id = t.agent_id),
+        'error', case when t.status <> 'DONE' then left(t.last_error, 1000) end,
+        'run_id', t.workflow_run_id, 'parent_task_id', t.parent_task_id, 'trust', t.trust)
+    from devart.tasks t
+    cross join lateral (select 'task.' || lower(t.status::text)) k (type)
+    cross join lateral devart_private.webhook_subscribers(t.project_id, k.type) s
+    where t.id = any (p_ids);
+    if found then
+        perform devart_private.wake('notify.webhook');
+    end if;
+end
+$$;
+
+create or replace function devart_private.emit_run_event()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_type text := 'run.' || lower(new.status::text);
+begin
+    perform devart_private.emit_webhook_event(
+        new.project_id, v_type, '/runs/' || new.id, jsonb_build_object(
+            'message', format('A run of the workflow "%s" %s.',
+                w.name, devart_private.outcome_in_words(new.status::text)),
+            'run_id', new.id, 'workflow', w.name, 'status', new.status,
+            'reason', left(new.reason, 1000)))
+    from devart.workflows w
+    where w.id = new.workflow_id
+      and exists (select from devart_private.webhook_subscribers(new.project_id, v_type));
+    return null;
+end
+$$;
+create or replace trigger runs_emit_event after update of status on devart.workflow_runs
+    for each row
+    when (old.status <> new.status and new.status in ('COMPLETED', 'FAILED', 'CANCELLED'))
+    execute function devart_private.emit_run_event();
+
+create or replace function devart_private.approval_sentence(p_approval devart.approvals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' ',
+        case p_approval.subject
+            when 'task' then 'Task'
+            else format('The %s request', p_approval.subject) end,
+        '"' || left(coalesce(p_approval.summary, (
+            select t.title from devart.tasks t
+            where t.id = p_approval.subject_id and t.project_id = p_approval.project_id)), 200)
+            || '"',
+        devart_private.outcome_in_words(p_approval.status::text) || '.')
+$$;
+
+create or replace function devart_private.emit_approval_event()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_type text := 'approval.' || replace(lower(new.status::text), 'pending', 'requested');
+    v_task_id uuid;
+    v_title text;
+begin
+    if new.status = old.status
+       or not exists (select from devart_private.webhook_subscribers(new.project_id, v_type)) then
+        return null;
+    end if;
+    select t.id, t.title into v_task_id, v_title from devart.tasks t
+    where t.id = new.subject_id and t.project_id = new.project_id;
+    perform devart_private.emit_webhook_event(
+        new.project_id, v_type,
+        coalesce(case when new.status <> 'PENDING' then '/tasks/' || v_task_id end,
+            '/inbox?item=' || new.id),
+        jsonb_build_object(
+            'message', devart_private.approval_sentence(new),
+            'approval_id', new.id, 'subject', new.subject, 'status', new.status,
+            'task_id', v_task_id, 'title', v_title, 'summary', left(new.summary, 500),
+            'amount_usd', coalesce(to_jsonb(new.cost_usd), new.detail -> 'needed_usd'),
+            'expires_at', new.expires_at, 'decision', new.decision, 'note', left(new.note, 1000),
+            'decided_by', array(
+                select v.voter from devart.approval_votes v
+                where v.approval_id = new.id and new.status <> 'EXPIRED'
+                  and v.approve = (new.status = 'APPROVED')
+                order by v.at)));
+    return null;
+end
+$$;
+create or replace trigger approvals_emit_event after insert or update of status on devart.approvals
+    for each row execute function devart_private.emit_approval_event();
+
+-- devart-notify adds an alert's sentence, which it shares with Telegram and Slack.
+create or replace function devart_private.emit_alert_event()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_data jsonb;
+    v_page text;
+begin
+    if not exists (
+        select from devart_private.webhook_endpoints e where e.project_id = new.project_id
+    ) then
+        return null;
+    end if;
+    v_data := devart.readable_json(new.payload);
+    v_data := case when jsonb_typeof(v_data) = 'object' then v_data else '{}' end
+        || jsonb_build_object('kind', new.kind);
+    -- Chats show this kind as a question with buttons, so it has no shared sentence.
+    if new.kind = 'approval_requested' then
+        v_data := v_data || jsonb_build_object('message', (
+            select devart_private.approval_sentence(a) from devart.approvals a
+            where a.id = (v_data ->> 'approval_id')::uuid));
+    end if;
+    v_page := coalesce(
+        case when new.kind ^@ 'approval' then '/inbox' end,
+        '/webhooks/' || (v_data ->> 'endpoint_id'), '/tasks/' || (v_data ->> 'task_id'),
+        '/runs/' || (v_data ->> 'run_id'), '/services/' || (v_data ->> 'service_id'), '/');
+    perform devart_private.emit_webhook_event(new.project_id, 'alert.' || new.kind, v_page, v_data);
+    if new.kind in ('budget_threshold', 'service_suspended') then
+        perform devart_private.emit_webhook_event(
+            new.project_id, 'budget.threshold', v_page, v_data);
+    end if;
+    return null;
+end
+$$;
+create or replace trigger alerts_emit_event after insert on devart.alerts
+    for each row execute function devart_private.emit_alert_event();
+reset role;
+commit;
+
+-- ---- sql/idempotent/771_webhook_endpoints.sql ----
+
+begin;
+-- Webhook endpoints, which the admins of a project manage.
+
+create or replace function devart_private.webhook_origin(p_url text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select substring(p_url from '^https?://[^/?]+')
+$$;
+
+-- An endpoint without its secrets. The path of a Slack URL is one.
+create or replace function devart_private.webhook_json(p_endpoint devart_private.webhook_endpoints)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'id', p_endpoint.id, 'events', p_endpoint.events, 'format', p_endpoint.format,
+        'url', case p_endpoint.format
+            when 'slack' then devart_private.webhook_origin(p_endpoint.url) || '/…'
+            else p_endpoint.url end,
+        'status', case
+            when p_endpoint.disabled_reason is not null then 'disabled'
+            when p_endpoint.failing_since is not null then 'failing'
+            else 'active' end,
+        'disabled_reason', p_endpoint.disabled_reason, 'failing_since', p_endpoint.failing_since,
+        'rotated_at', p_endpoint.rotated_at, 'created_at', p_endpoint.created_at)
+$$;
+
+create or replace function devart_private.audit_webhook()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
+    values (devart_private.actor(), lower(tg_op), tg_table_name, coalesce(new.id, old.id),
+            case when tg_op <> 'INSERT' then devart_private.webhook_json(old) end,
+            case when tg_op <> 'DELETE' then devart_private.webhook_json(new) end,
+            coalesce(new.project_id, old.project_id));
+    return null;
+end
+$$;
+create or replace trigger webhook_endpoints_audit
+    after insert or delete or update of url, events, secret, disabled_reason
+    on devart_private.webhook_endpoints
+    for each row execute function devart_private.audit_webhook();
+
+-- Keeps the topic notify.webhook enabled exactly while there is an endpoint, so that finishing a
+-- task costs nothing otherwise.
+create or replace function devart_private.sync_webhook_topic()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart.system_settings s where s.key = 'outbox_topics' for no key update;
+    if exists (select from devart_private.webhook_endpoints) then
+        perform devart_private.enable_topic('notify.webhook');
+    else
+        update devart.system_settings s set value = s.value - 'notify.webhook', updated_at = now()
+        where s.key = 'outbox_topics' and s.value ? 'notify.webhook';
+    end if;
+end
+$$;
+
+-- Errors: P0002 no such endpoint in the caller's project.
+create or replace function devart_private.visible_webhook(p_id uuid)
+returns devart_private.webhook_endpoints language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_endpoint devart_private.webhook_endpoints;
+begin
+    select e.* into v_endpoint from devart_private.webhook_endpoints e where e.id = p_id;
+    if not found or not devart_private.in_project(v_endpoint.project_id) then
+        perform devart_private.refuse_argument(
+            'endpoint_id', format('No webhook endpoint has the id %s.', p_id), 'P0002');
+    end if;
+    return v_endpoint;
+end
+$$;
+
+-- Null arguments pass. The address is checked by devart-notify, when it connects. Errors: 22023.
+create or replace function devart_private.check_webhook(p_url text, p_events text[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_known text[] := '{
+        task.done, task.failed, task.cancelled, task.skipped, run.completed, run.failed,
+        run.cancelled, approval.requested, approval.approved, approval.rejected, approval.expired,
+        budget.threshold, task.*, run.*, approval.*, budget.*, alert.*, *}';
+    v_event text;
+begin
+    if length(p_url) > 2000
+       or p_url !~ '^https?://([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-"$-~]*)?$'
+       or substring(devart_private.webhook_origin(p_url) from ':([0-9]{1,5})$')::int > 65535 then
+        perform devart_private.refuse_argument('url', 'must be an http:// or https:// URL of at '
+            'most 2000 ASCII characters, without a user name or fragment');
+    end if;
+    if cardinality(p_events) not between 1 and 50 or array_ndims(p_events) > 1 then
+        perform devart_private.refuse_argument('events', 'must list 1 to 50 event types');
+    end if;
+    foreach v_event in array coalesce(p_events, '{}') loop
+        if (v_event = any (v_known) or v_event ~ '^alert\.[a-z_]{1,50}$') is not true then
+            perform devart_private.refuse_argument('events', format(
+                'Unknown event type "%s". Use %s or alert.KIND.',
+                left(v_event, 60), array_to_string(v_known, ', ')));
+        end if;
+    end loop;
+end
+$$;
+
+-- 32 bytes, of which 244 bits are random.
+create or replace function devart_private.new_webhook_secret()
+returns bytea language sql
+set search_path = pg_catalog, pg_temp as $$
+    select uuid_send(gen_random_uuid()) || uuid_send(gen_random_uuid())
+$$;
+
+-- Errors: 22023, 42501, 55000 the project is archived or has too many endpoints.
+create or replace function devart.create_webhook_endpoint(
+    url text, events text[] default null, format text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id uuid := devart.current_project();
+    v_endpoint devart_private.webhook_endpoints;
+begin
+    perform devart_private.require_admin();
+    perform devart_private.require_active_project(v_project_id);
+    perform devart_private.check_webhook(coalesce(url, ''), events);
+    if format not in ('json', 'slack') then
+        perform devart_private.refuse_argument('format', 'must be json or slack');
+    end if;
+    insert into devart_private.webhook_endpoints as e (project_id, url, events, format, secret)
+    values (v_project_id, url,
+            coalesce(events, array[case format when 'slack' then 'alert.*' else '*' end]),
+            coalesce(format, 'json'), devart_private.new_webhook_secret())
+    returning e.* into v_endpoint;
+    -- Its lock also makes concurrent callers count one after the other.
+    perform devart_private.sync_webhook_topic();
+    if (select count(*) from devart_private.webhook_endpoints e
+        where e.project_id = v_project_id) > 50 then
+        perform devart_private.refuse_argument(
+            'url', 'A project can have at most 50 webhook endpoints. Delete one first.', '55000');
+    end if;
+    return devart_private.webhook_json(v_endpoint)
+        || jsonb_build_object('secret', 'whsec_' || encode(v_endpoint.secret, 'base64'));
+end
+$$;
+
+-- Null keeps a value. Errors: 22023, 42501, P0002.
+create or replace function devart.update_webhook_endpoint(
+    endpoint_id uuid, url text default null, events text[] default null,
+    enabled boolean default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.require_admin();
+    perform devart_private.visible_webhook(endpoint_id);
+    perform devart_private.check_webhook(url, events);
+    update devart_private.webhook_endpoints e
+    set url = coalesce(url, e.url), events = coalesce(events, e.events),
+        failing_since = case when enabled or url <> e.url then null else e.failing_since end,
+        disabled_reason = case enabled
+            when true then null
+            when false then coalesce(e.disabled_reason, 'An admin disabled it.')
+            else e.disabled_reason end
+    where e.id = endpoint_id;
+    return devart_private.webhook_json(devart_private.visible_webhook(endpoint_id));
+end
+$$;
+
+-- Errors: 42501, P0002.
+create or replace function devart.rotate_webhook_secret(endpoint_id uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_secret bytea := devart_private.new_webhook_secret();
+begin
+    perform devart_private.require_admin();
+    perform devart_private.visible_webhook(endpoint_id);
+    update devart_private.webhook_endpoints e
+    set secret = v_secret, previous_secret = e.secret, rotated_at = now()
+    where e.id = endpoint_id;
+    return devart_private.webhook_json(devart_private.visible_webhook(endpoint_id))
+        || jsonb_build_object('secret', 'whsec_' || encode(v_secret, 'base64'));
+end
+$$;
+
+-- Its messages can no longer be read or sent, and expire as usual. Errors: 42501, P0002.
+create or replace function devart.delete_webhook_endpoint(endpoint_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin();
+    perform devart_private.visible_webhook(endpoint_id);
+    delete from devart_private.webhook_endpoints e where e.id = endpoint_id;
+    perform devart_private.sync_webhook_topic();
+end
+$$;
+
+-- All endpoints of the current project, or one. Errors: 42501, P0002.
+create or replace function devart.webhook_endpoints(endpoint_id uuid default null)
+returns setof jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin_to_look();
+    if endpoint_id is not null then
+        return next devart_private.webhook_json(devart_private.visible_webhook(endpoint_id));
+        return;
+    end if;
+    return query
+    select devart_private.webhook_json(e) from devart_private.webhook_endpoints e
+    where e.project_id = (select devart.current_project()) order by e.id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/772_trace_spans.sql ----
+
+begin;
+-- Spans from stored records, in OpenTelemetry's GenAI conventions. Ids are derived from the
+-- records, so a call can name its attempt before that is exported, and a resent span is the same.
+
+create or replace function devart_private.span_id(p_key text)
+returns bytea language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select substr(sha256(convert_to(p_key, 'UTF8')), 1, 8)
+$$;
+
+-- The conventions count cached tokens as input tokens, which the ledger does not.
+create or replace function devart_private.usage_attributes(p_call devart.model_calls)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'gen_ai.usage.input_tokens', sum(u.value::numeric) filter (where u.key in (
+            'input_token', 'cached_input_token', 'cache_write_token', 'cache_write_1h_token')),
+        'gen_ai.usage.output_tokens', p_call.usage -> 'output_token',
+        'gen_ai.usage.cache_read.input_tokens', p_call.usage -> 'cached_input_token',
+        'gen_ai.usage.cache_write.input_tokens', sum(u.value::numeric) filter (
+            where u.key in ('cache_write_token', 'cache_write_1h_token')),
+        'gen_ai.usage.reasoning.output_tokens', p_call.reasoning_tokens,
+        'gen_ai.usage.cost', p_call.cost_usd + 0.0, 'devart.usage.estimated', p_call.estimated)
+    from jsonb_each_text(p_call.usage) u
+$$;
+
+create or replace function devart_private.model_call_span(p_call devart.model_calls)
+returns devart_private.span language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_call.id::text, p_call.task_id || ' attempt ' || p_call.attempt,
+        concat_ws(' ', o.operation, p_call.model_asked), p_call.created_at,
+        p_call.created_at + coalesce(p_call.duration_ms, 0) * interval '1 millisecond',
+        nullif(p_call.outcome::text, 'succeeded'),
+        jsonb_build_object(
+            'gen_ai.operation.name', o.operation,
+            'gen_ai.provider.name', coalesce(m.provider, 'unknown'),
+            'gen_ai.request.model', p_call.model_asked,
+            'gen_ai.response.model',
+                case when strpos(m.upstream, '*') > 0 then p_call.model_asked else m.upstream end,
+            'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
+            'devart.call.id', p_call.id, 'devart.key.id', p_call.key_id,
+            'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
+        || case when p_call.replay_of is null then devart_private.usage_attributes(p_call)
+            else '{}' end
+    from (select case p_call.route when 'embeddings' then 'embeddings' else 'chat' end)
+        as o (operation)
+    left join devart.models m on m.id = p_call.service_id
+$$;
+
+-- The stored bodies of a model call. devart.model_call_bodies shows them only to members.
+create or replace function devart_private.traced_bodies(p_call_id uuid)
+returns table (request text, response text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select '{' || concat_ws(',', devart_private.read_chain(b.day, o.id, b.members),
+        '"messages":[' || devart_private.read_chain(b.day, o.id, b.messages) || ']') || '}',
+        b.response
+    from devart.model_calls c
+    join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
+    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
+    where c.id = p_call_id
+$$;
+
+create or replace function devart_private.tool_call_span(
+    p_call devart.tool_calls, p_with_content boolean
+)
+returns devart_private.span language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_call.id::text, p_call.task_id || ' attempt ' || p_call.attempt,
+        'execute_tool ' || devart_private.tool_name(p_call), p_call.created_at,
+        coalesce(p_call.finished_at, p_call.created_at),
+        case p_call.outcome
+            when 'succeeded' then null when 'waiting' then null
+            when 'failed' then 'tool_error' when 'running' then 'unknown' else p_call.outcome end,
+        jsonb_build_object(
+            'gen_ai.operation.name', 'execute_tool',
+            'gen_ai.tool.name', devart_private.tool_name(p_call), 'gen_ai.tool.call.id', p_call.id,
+            'gen_ai.tool.call.arguments',
+                case when p_with_content then left(p_call.arguments, 100000) end,
+            'gen_ai.tool.call.result',
+                case when p_with_content then left(p_call.result, 100000) end,
+            'gen_ai.usage.cost', case when p_call.replay_of is null then p_call.cost_usd + 0.0 end,
+            'user.id', p_call.user_id, 'devart.outcome', p_call.outcome,
+            'devart.approval.id', p_call.approval_id, 'devart.key.id', p_call.key_id,
+            'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
+$$;
+
+-- One span for each status that a task was in between two events, the latest 1000.
+create or replace function devart_private.phase_spans(
+    p_task_id uuid, p_first_id bigint, p_last_id bigint, p_parent_key text
+)
+returns setof devart_private.span language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select
+        p_task_id || case when e.is_attempt then ' attempt ' || e.attempt else ' ' || e.id end,
+        p_parent_key,
+        case when e.is_attempt then concat_ws(' ', 'invoke_agent', a.name)
+            when e.to_status = 'TODO' then 'queued' else lower(e.to_status::text) end,
+        e.at, e.ended_at,
+        case when e.is_attempt and (e.next_status = 'FAILED' or e.next_detail ? 'error')
+            then 'attempt_failed' end,
+        case when e.is_attempt then jsonb_build_object(
+            'gen_ai.operation.name', 'invoke_agent', 'gen_ai.agent.name', a.name,
+            'gen_ai.agent.id', e.agent_id, 'devart.attempt', e.attempt,
+            'devart.error', left(e.next_detail ->> 'error', 1000),
+            'devart.task.status', e.next_status) else '{}' end
+    from (
+        select h.*, h.to_status = 'IN_PROGRESS' as is_attempt, lead(h.at) over w as ended_at,
+            lead(h.to_status) over w as next_status, lead(h.detail) over w as next_detail
+        from devart.task_events h
+        where h.task_id = p_task_id and h.id between p_first_id and p_last_id
+        window w as (order by h.id)
+    ) e
+    left join devart.agents a on a.id = e.agent_id
+    where e.ended_at is not null
+    order by e.id desc limit 1000
+$$;
+
+create or replace function devart_private.approval_span(
+    p_approval devart.approvals, p_parent_key text, p_task_ended_at timestamptz
+)
+returns devart_private.span language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_approval.id::text, p_parent_key,
+        'approval ' || coalesce(p_approval.detail ->> 'tool', p_approval.subject::text),
+        p_approval.created_at, coalesce(p_approval.decided_at, p_task_ended_at), null::text,
+        jsonb_build_object(
+            'devart.approval.id', p_approval.id, 'devart.approval.status', p_approval.status)
+$$;
+
+-- The spans of a task, from its creation or its last manual retry to the end at or after an event.
+-- Calls are exported when they end, so only tool calls that never did are included.
+create or replace function devart_private.task_spans(
+    p_task devart.tasks, p_event_id bigint, p_with_content boolean
+)
+returns setof devart_private.span language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_final constant devart.task_status[] := '{DONE,SKIPPED,FAILED,CANCELLED}';
+    v_first devart.task_events;
+    v_last devart.task_events;
+    v_began timestamptz;
+    v_key text;
+begin
+    select e.* into v_last from devart.task_events e
+    where e.task_id = p_task.id and e.id >= coalesce(p_event_id, 0) and e.to_status = any (v_final)
+    order by e.id limit 1;
+    if not found then
+        return;
+    end if;
+    select e.* into v_first from devart.task_events e
+    where e.task_id = p_task.id and e.id <= v_last.id and e.from_status = any (v_final)
+    order by e.id desc limit 1;
+    v_began := coalesce(v_first.at, p_task.created_at);
+    v_key := p_task.id || ' ' || v_last.id;
+    return query
+    select v_key, null::text, 'task ' || left(p_task.title, 100), v_began, v_last.at,
+        case when v_last.to_status = 'FAILED' then 'task_failed' end,
+        jsonb_build_object(
+            'devart.task.status', v_last.to_status, 'devart.task.parent_id', p_task.parent_task_id,
+            'devart.error', left(v_last.detail ->> 'error', 1000),
+            'devart.task.cost_usd', (
+                select coalesce(sum(c.amount_usd), 0) + 0.0 from devart.charges c
+                where c.task_id = p_task.id and c.kind in ('settle', 'overage', 'adjustment')))
+    union all
+    select * from devart_private.phase_spans(p_task.id, coalesce(v_first.id, 0), v_last.id, v_key)
+    union all
+    select s.* from devart.approvals a, devart_private.approval_span(a, v_key, v_last.at) s
+    where a.subject_id = p_task.id and a.created_at <= v_last.at
+      and coalesce(a.decided_at >= v_began, true)
+    union all
+    select s.* from devart.tool_calls c, devart_private.tool_call_span(c, p_with_content) s
+    where c.task_id = p_task.id and c.outcome = 'running'
+      and c.created_at between v_began and v_last.at;
+end
+$$;
+
+-- The spans of the record that a message of notify.trace names; none if it has been deleted. The
+-- trace's id is that of the task's traceparent, else the task's id, else the call's id.
+-- Errors: 42501.
+create or replace function devart_private.trace_spans(
+    p_kind text, p_id uuid, p_event_id bigint, p_with_content boolean
+)
+returns table (
+    trace_id uuid, span_id bytea, parent_id bytea, name text, started_at timestamptz,
+    ended_at timestamptz, error text, attributes jsonb, request text, response text
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_spans devart_private.span[];
+    v_task devart.tasks;
+    v_task_id uuid := p_id;
+    v_project_id uuid;
+    v_shared jsonb;
+begin
+    perform devart_private.require_bridge_of('notify.trace');
+    if p_kind = 'model_call' then
+        select array[devart_private.model_call_span(c)], c.task_id, c.project_id
+        into v_spans, v_task_id, v_project_id from devart.model_calls c where c.id = p_id;
+        if p_with_content then
+            select b.request, b.response into request, response
+            from devart_private.traced_bodies(p_id) b;
+        end if;
+    elsif p_kind = 'tool_call' then
+        select array[devart_private.tool_call_span(c, p_with_content)], c.task_id, c.project_id
+        into v_spans, v_task_id, v_project_id from devart.tool_calls c where c.id = p_id;
+    end if;
+    select t.* into v_task from devart.tasks t where t.id = v_task_id;
+    if p_kind = 'task' then
+        v_project_id := v_task.project_id;
+        v_spans := array(select devart_private.task_spans(v_task, p_event_id, p_with_content));
+    end if;
+    v_shared := jsonb_build_object(
+        'devart.project', (select p.name from devart.projects p where p.id = v_project_id),
+        'devart.task.id', v_task_id, 'session.id', v_task.workflow_run_id);
+    return query
+    select coalesce(substr(v_task.traceparent, 4, 32)::uuid, v_task_id, p_id),
+        devart_private.span_id(s.key),
+        coalesce(devart_private.span_id(s.parent_key),
+            decode(substr(v_task.traceparent, 37, 16), 'hex')),
+        s.name, s.started_at, greatest(s.started_at, s.ended_at), s.error,
+        jsonb_strip_nulls(s.attributes || v_shared || jsonb_build_object('error.type', s.error)),
+        request, response
+    from unnest(v_spans) s;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/772_webhook_log.sql ----
+
+begin;
+-- An endpoint's messages with their deliveries; sending a test, and resending.
+
+create or replace function devart_private.webhook_message_json(
+    p_message devart_private.webhook_messages
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'id', p_message.id, 'type', p_message.type, 'data', p_message.data,
+        'created_at', p_message.created_at, 'deliveries', p_message.deliveries,
+        'next_attempt_at', case when p_message.next_attempt_at is not null
+            then greatest(p_message.next_attempt_at, now()) end,
+        'status', case
+            when p_message.next_attempt_at is not null then 'pending'
+            when p_message.failures > 0 then 'failed'
+            else 'delivered' end)
+$$;
+
+-- Newest first. Errors: 22023, 42501, P0002.
+create or replace function devart.webhook_messages(
+    endpoint_id uuid, undelivered boolean default false, before uuid default null,
+    max_rows int default 50
+)
+returns setof jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.require_admin_to_look();
+    perform devart_private.visible_webhook(endpoint_id);
+    perform devart_private.check_max_rows(max_rows);
+    return query
+    select devart_private.webhook_message_json(m) from devart_private.webhook_messages m
+    where m.endpoint_id = endpoint_id and (before is null or m.id < before)
+      and (undelivered is not true or m.next_attempt_at is not null or m.failures > 0)
+    order by m.id desc limit max_rows;
+end
+$$;
+
+-- Sends a message ahead of its endpoint's backlog, with a fresh retry schedule.
+-- Errors: 42501, P0002, 55000 the endpoint is disabled.
+create or replace function devart.resend_webhook(message_id uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_message devart_private.webhook_messages;
+begin
+    perform devart_private.require_admin();
+    update devart_private.webhook_messages m set next_attempt_at = 'epoch', failures = 0
+    from devart_private.webhook_endpoints e
+    where m.id = message_id and e.id = m.endpoint_id and devart_private.in_project(e.project_id)
+    returning m.* into v_message;
+    if not found then
+        perform devart_private.refuse_argument(
+            'message_id', format('No webhook message has the id %s.', message_id), 'P0002');
+    elsif (devart_private.visible_webhook(v_message.endpoint_id)).disabled_reason is not null then
+        perform devart_private.refuse_argument(
+            'endpoint_id', 'The webhook endpoint is disabled. Enable it first.', '55000');
+    end if;
+    perform devart_private.wake('notify.webhook');
+    return devart_private.webhook_message_json(v_message);
+end
+$$;
+
+-- Errors: 42501, P0002, 55000 the endpoint is disabled.
+create or replace function devart.test_webhook_endpoint(endpoint_id uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    perform devart_private.require_admin();
+    perform devart_private.visible_webhook(endpoint_id);
+    insert into devart_private.webhook_messages as m (endpoint_id, type, page, data)
+    values (endpoint_id, 'webhook.test', '/webhooks/' || endpoint_id,
+            '{"message": "This is a test from devart."}')
+    returning m.id into v_id;
+    return devart.resend_webhook(v_id);
+end
+$$;
+
+-- Deletes at most p_limit messages that are older than 14 days, sent or not. Returns how many.
+create or replace function devart_private.forget_old_webhooks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    delete from devart_private.webhook_messages m where m.id = any (array(
+        select o.id from devart_private.webhook_messages o
+        where o.id < (select devart_private.first_id_at(now() - interval '14 days'))
+        order by o.id limit p_limit for update skip locked));
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/773_webhook_sending.sql ----
+
+begin;
+-- What devart-notify calls to send webhooks. It leases an endpoint rather than single messages, so
+-- a slow endpoint occupies only its own sender, and a delivery costs one row update.
+-- Lock order: endpoint, then its messages or the setting outbox_topics.
+
+-- The endpoints that have a message due and no sender.
+create or replace function devart_private.due_webhook_endpoints()
+returns setof uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    -- Task events must not stop because an admin has replaced the list of topics.
+    if exists (select from devart_private.webhook_endpoints)
+       and not devart_private.setting('outbox_topics') ? 'notify.webhook' then
+        perform devart_private.sync_webhook_topic();
+    end if;
+    return query
+    select e.id from devart_private.webhook_endpoints e
+    where e.disabled_reason is null and (e.lease_expires_at > now()) is not true
+      and now() >= (
+          select min(m.next_attempt_at) from devart_private.webhook_messages m
+          where m.endpoint_id = e.id);
+end
+$$;
+
+-- Leases an endpoint for 30 seconds, and returns up to 500 of its due messages. No row if it is
+-- leased, disabled or deleted. The previous secret also signs for a day after a rotation.
+create or replace function devart_private.claim_webhooks(p_endpoint_id uuid)
+returns table (
+    lease_token uuid, project text, url text, format text, secrets bytea[], messages json
+)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
+set enable_bitmapscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_endpoint devart_private.webhook_endpoints;
+begin
+    update devart_private.webhook_endpoints e
+    set lease_token = gen_random_uuid(), lease_expires_at = now() + interval '30 seconds'
+    where e.id = p_endpoint_id and e.disabled_reason is null
+      and (e.lease_expires_at > now()) is not true
+    returning e.* into v_endpoint;
+    return query
+    select v_endpoint.lease_token, p.name, v_endpoint.url, v_endpoint.format,
+        array[v_endpoint.secret] || case when v_endpoint.rotated_at > now() - interval '1 day'
+            then array[v_endpoint.previous_secret] end,
+        (select coalesce(json_agg(d), '[]') from (
+            select m.id, m.type, m.created_at, m.page, m.data
+            from devart_private.webhook_messages m
+            where m.endpoint_id = p_endpoint_id and m.next_attempt_at <= now()
+            order by m.next_attempt_at limit 500) d)
+    from devart.projects p where p.id = v_endpoint.project_id;
+end
+$$;
+
+-- The schedule of Standard Webhooks, 75 hours in all, plus up to 10% of jitter. Retry-After can
+-- lengthen a delay to a day. Null after the tenth failure.
+create or replace function devart_private.webhook_retry_at(p_failures int, p_retry_after float8)
+returns timestamptz language sql
+set search_path = pg_catalog, pg_temp as $$
+    select now() + greatest(
+        d.delay * (1 + random() / 10),
+        make_interval(secs => least(coalesce(p_retry_after, 0), 86400)))
+    from unnest('{5 s, 5 min, 30 min, 2 h, 5 h, 10 h, 14 h, 20 h, 24 h}'::interval[])
+        with ordinality d (delay, failures)
+    where d.failures = p_failures
+$$;
+
+create or replace function devart_private.disable_webhook(
+    p_endpoint devart_private.webhook_endpoints, p_reason text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- Viewers read alerts, and the rest of a URL can hold a token.
+    v_origin text := devart_private.webhook_origin(p_endpoint.url);
+begin
+    update devart_private.webhook_endpoints e set disabled_reason = p_reason
+    where e.id = p_endpoint.id and e.disabled_reason is null;
+    if found then
+        perform devart_private.alert('webhook_disabled', p_endpoint.id::text, jsonb_build_object(
+            'endpoint_id', p_endpoint.id, 'origin', v_origin, 'reason', p_reason,
+            'message', format('The webhook endpoint at %s was disabled. %s', v_origin, p_reason)),
+            p_endpoint.project_id);
+    end if;
+end
+$$;
+
+-- Records deliveries and ends the lease; does nothing if another sender has taken over.
+-- p_deliveries: an array of {id, at, duration_ms, status, response, error, retry_after}.
+-- A failed test is not retried and does not count against the endpoint.
+create or replace function devart_private.record_webhooks(
+    p_endpoint_id uuid, p_lease_token uuid, p_deliveries jsonb
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_endpoint devart_private.webhook_endpoints;
+    v_succeeded boolean;
+    v_failed boolean;
+    v_is_gone boolean;
+begin
+    select e.* into v_endpoint from devart_private.webhook_endpoints e
+    where e.id = p_endpoint_id and e.lease_token = p_lease_token for no key update;
+    if not found then
+        return;
+    end if;
+    with delivery as materialized (
+        select (d ->> 'id')::uuid as id, d - 'id' as entry,
+            coalesce((d ->> 'status')::int between 200 and 299, false) as ok
+        from jsonb_array_elements(p_deliveries) d
+    ), recorded as (
+        update devart_private.webhook_messages m
+        set deliveries = d.entry || (m.deliveries - 19),
+            failures = case when d.ok then 0 else m.failures + 1 end,
+            next_attempt_at = case when not d.ok and m.type <> 'webhook.test'
+                then devart_private.webhook_retry_at(
+                    m.failures + 1, (d.entry ->> 'retry_after')::float8) end
+        from delivery d
+        -- Not "=", with which stale statistics can lead to a scan of the endpoint's whole log.
+        where m.id = d.id and m.endpoint_id is not distinct from p_endpoint_id
+        returning d.ok, d.entry, not d.ok and m.type <> 'webhook.test' as failed
+    )
+    select bool_or(r.ok), bool_or(r.failed), bool_or(r.failed and r.entry -> 'status' = '410')
+    into v_succeeded, v_failed, v_is_gone from recorded r;
+    update devart_private.webhook_endpoints e
+    set lease_token = null, lease_expires_at = null, failing_since = case
+        when v_succeeded then null
+        when v_failed then coalesce(e.failing_since, now())
+        else e.failing_since end
+    where e.id = p_endpoint_id
+    returning e.* into v_endpoint;
+    if v_is_gone then
+        perform devart_private.disable_webhook(v_endpoint, 'It responded with 410 Gone.');
+    elsif v_failed and v_endpoint.failing_since < now() - interval '72 hours' then
+        perform devart_private.disable_webhook(v_endpoint, 'Every delivery failed for three days.');
+    end if;
 end
 $$;
 reset role;
@@ -37163,9 +42313,11 @@ begin
     when 'approvals_reminded' then return devart_private.remind_of_approvals();
     when 'approvals_asked_again' then return devart_private.remind_before_expiry();
     when 'requests_forgotten' then return devart_private.forget_old_requests();
-    when 'alerts_forgotten' then return devart_private.forget_old_alerts(1000);
+    when 'alerts_forgotten' then
+        return devart_private.forget_old_alerts(1000) + devart_private.forget_old_webhooks(5000);
     when 'outside_work_forgotten' then return devart_private.forget_outside_work(1000);
     when 'starts_forgotten' then return devart_private.forget_old_starts(1000);
+    when 'traces_dropped' then return devart_private.trim_trace_backlog();
     when 'telegram_forgotten' then return devart_private.forget_old_telegram();
     when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
     when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
@@ -37203,7 +42355,7 @@ declare
         'titles_indexed', 'estimates_reckoned', 'charges_added_up', 'days_recounted',
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
-        'holds_forgotten', 'model_calls_forgotten',
+        'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
@@ -37373,19 +42525,6 @@ select a.status, count(*) as agents, coalesce(sum(a.active_task_count), 0) as ac
 from devart.agents a
 group by a.status;
 
-create or replace view devart.service_status with (security_invoker = true) as
-select
-    s.id, s.name, s.description, s.status, s.budget_usd, s.period, s.time_zone, s.spent_usd,
-    s.held_usd,
-    case when s.budget_usd is not null
-        then greatest(s.budget_usd - s.spent_usd - s.held_usd, 0) end as remaining_usd,
-    round(100 * s.spent_usd / nullif(s.budget_usd, 0), 1) as used_percent,
-    s.substitute_service_id, u.name as substitute_name, s.alert_thresholds, s.hard_limit,
-    s.created_at, s.window_start, nullif(s.window_end, 'infinity') as window_end,
-    case when s.deferred_until > now() then s.deferred_until end as deferred_until
-from devart.service_registry s
-left join devart.service_registry u on u.id = s.substitute_service_id;
-
 -- How far each run is: its templates by what became of them.
 create or replace view devart.workflow_run_progress with (security_invoker = true) as
 select
@@ -37421,7 +42560,7 @@ create or replace function devart_private.require_role()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.sees_all() then
+    if not devart_private.sees_project(devart.current_project()) then
         raise exception 'only users with a role may see this' using errcode = '42501';
     end if;
 end
@@ -37433,14 +42572,16 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(l) - 'place' order by l.place), '[]')
     from (
-        select w.service_id, w.service, w.status, w.budget_usd, w.spent_usd, w.held_usd,
-               w.window_end, w.deferred_until,
+        select s.id as service_id, s.name as service, s.status, s.budget_usd, w.spent_usd,
+               s.held_usd, w.window_end, s.deferred_until,
                row_number() over (
-                   order by w.status = 'SUSPENDED' desc,
-                       (w.spent_usd + w.held_usd) / nullif(w.budget_usd, 0) desc nulls last,
-                       w.service) as place
-        from devart.service_windows w
-        where w.budget_usd is not null and w.status <> 'DISABLED'
+                   order by s.status = 'SUSPENDED' desc,
+                       (w.spent_usd + s.held_usd) / nullif(s.budget_usd, 0) desc nulls last,
+                       s.name) as place
+        -- A shared service has no budget here for callers who may not read its total.
+        from devart_private.project_services() s
+        join devart.service_windows w on w.service_id = s.id
+        where s.budget_usd is not null and s.status <> 'DISABLED'
         order by place limit 10
     ) l
 $$;
@@ -37453,7 +42594,11 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object('status', s, 'agents', coalesce(a.agents, 0),
                            'active_tasks', coalesce(a.active_tasks, 0)) order by s)
     from unnest(enum_range(null::devart.agent_status)) s
-    left join devart.agent_status_summary a on a.status = s
+    left join (
+        select o.status, count(*) as agents, sum(o.active_task_count) as active_tasks
+        from devart.agents o where o.project_id = (select devart.current_project())
+        group by o.status
+    ) a on a.status = s
 $$;
 
 -- What the overview shows: stopped; spent_today_usd (since 0:00 UTC) and held_usd of all services;
@@ -37467,10 +42612,12 @@ declare
 begin
     perform devart_private.require_role();
     return jsonb_build_object(
-        'stopped', exists (select from devart.stops s where s.scope = 'all'),
+        'stopped', exists (
+            select from devart_private.stops_in(devart.current_project()) s where s.scope = 'all'),
         'spent_today_usd', coalesce((
             select sum(u.spent_usd) from devart.usage_by('{day}', v_today, v_today) u), 0),
-        'held_usd', coalesce((select sum(s.held_usd) from devart.service_registry s), 0),
+        'held_usd', coalesce((
+            select sum(s.held_usd) from devart_private.project_services() s), 0),
         'limits', devart_private.nearest_limits(),
         'queue', (select jsonb_agg(to_jsonb(c) order by c.status) from devart.task_counts() c),
         'agents', devart_private.agents_by_status(),
@@ -37513,13 +42660,16 @@ create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_sees_errors boolean := not devart_private.is_api_caller() or devart.get_my_role() = 'admin';
+    v_sees_errors boolean :=
+        not devart_private.is_api_caller() or devart.installation_role() = 'admin';
+    -- The counts cover all projects.
+    v_sees_counts boolean := v_sees_errors or devart_private.has_one_project();
 begin
     perform devart_private.require_role();
     return jsonb_build_object(
         'maintenance', jsonb_build_object(
             'seconds_since_success', devart_private.seconds_since_maintenance(),
-            'put_off', (select count(*) from devart_private.put_off_rows)),
+            'put_off', (select count(*) from devart_private.put_off_rows where v_sees_counts)),
         'bridges', devart_private.bridges(),
         'sandbox_runners', (
             select coalesce(jsonb_agg(jsonb_build_object(
@@ -37530,7 +42680,7 @@ begin
             select coalesce(jsonb_agg(
                 case when v_sees_errors then to_jsonb(t)
                      else to_jsonb(t) || '{"last_error": null}' end order by t.topic), '[]')
-            from devart_private.outbox_topics() t));
+            from devart_private.outbox_topics() t where v_sees_counts));
 end
 $$;
 reset role;
@@ -37674,12 +42824,22 @@ $$;
 do $$
 declare
     v_messages text := current_setting('client_min_messages');
+    v_table text;
 begin
     if not exists (select from pg_publication p where p.pubname = 'devart_realtime') then
         perform set_config('client_min_messages', 'error', true);
         create publication devart_realtime for table devart.user_roles, devart_private.sessions;
         perform set_config('client_min_messages', v_messages, true);
     end if;
+    for v_table in
+        values ('devart.project_members'), ('devart_private.billing_users'),
+            ('devart_private.suspended_users')
+        except
+        select t.schemaname || '.' || t.tablename from pg_publication_tables t
+        where t.pubname = 'devart_realtime'
+    loop
+        execute format('alter publication devart_realtime add table %s', v_table);
+    end loop;
 exception when insufficient_privilege then
     raise notice 'there is no publication for devart-realtime: %', sqlerrm;
 end
@@ -37696,8 +42856,8 @@ begin;
 
 -- condition: of the policies for reading; null when the role sees no row.
 -- looks_at: the columns that the condition reads.
--- by_role: whether it asks nothing about a person but their app role, so that all who have the same
---     see the same. What is not known to be so is not.
+-- by_role: whether it asks nothing about a person but their project and roles, so that all who
+--     have the same see the same. services/realtime/src/viewer.rs groups by the same functions.
 -- columns: those that the role may read.
 create or replace function devart_private.realtime_view(
     p_schema text, p_table text, p_role text,
@@ -37740,8 +42900,10 @@ set search_path = pg_catalog, pg_temp as $$
         not exists (
             select from used u
             where not (u.kind = 'pg_class'::regclass and u.id = v.oid)
-              and not (u.kind = 'pg_proc'::regclass
-                       and u.id = 'devart.get_my_role()'::regprocedure)
+              and not (u.kind = 'pg_proc'::regclass and u.id = any (array[
+                  'devart.get_my_role()', 'devart.current_project()', 'devart.default_project()',
+                  'devart.installation_role()', 'devart.reads_all_costs()',
+                  'devart.reads_shared_costs()']::regprocedure[]))
               and u.kind <> 'pg_type'::regclass)
             -- What reads claims by itself: built-in functions are no recorded dependency.
             and not exists (select from policy p where p.condition ~ 'setting|_to_xml'),
@@ -37753,6 +42915,27 @@ set search_path = pg_catalog, pg_temp as $$
             order by a.attnum)
     from viewed v
 $$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/856_realtime_deleted_tasks.sql ----
+
+begin;
+-- The WAL has only the id of a deleted task. This adds its project, so that devart-realtime can
+-- tell that project's members. A wider replica identity would slow every claim.
+
+create or replace function devart_private.log_deleted_task()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform pg_logical_emit_message(true, 'devart.deleted_task', old.project_id::text);
+    return old;
+end
+$$;
+-- Triggers fire in the order of their names, and this one must be the last before the deletion.
+create or replace trigger tasks_write_project_to_wal before delete on devart.tasks
+    for each row when (old.project_id <> devart.default_project())
+    execute function devart_private.log_deleted_task();
 reset role;
 commit;
 
@@ -37925,18 +43108,32 @@ create policy task_logs_read on devart.task_logs for select to authenticated
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
+-- These follow their task, whose policies apply in the subquery.
+create policy project on devart.task_dependencies as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+create policy project on devart.task_steps as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+create policy project on devart.task_logs as restrictive for select to authenticated
+    using ((select true from devart.tasks t where t.id = task_id));
+
 -- tools and their calls: changed by functions only
 create policy tool_servers_read on devart.tool_servers for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select s.id from devart.service_status s));
 create policy server_tools_read on devart.server_tools for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and server_id in (select s.id from devart.tool_servers s));
 create policy tool_rules_read on devart.tool_rules for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy tool_calls_read on devart.tool_calls for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and ((select devart.reads_prompts()) or user_id = (select devart.my_user_id())
+                -- Approvers must see the arguments.
+                or outcome = 'waiting'));
 create policy tool_calls_read_own on devart.tool_calls for select to devart_agent
-    using (task_id is null and agent_id = (select devart.my_agent_id())
-           or devart.is_my_task(task_id));
+    using ((select devart.reads_prompts())
+           and (task_id is null and agent_id = (select devart.my_agent_id())
+                or devart.is_my_task(task_id)));
 
 -- task_events, charges
 create policy task_events_read on devart.task_events for select to authenticated
@@ -37954,31 +43151,49 @@ create policy holds_read on devart.holds for select to authenticated
 create policy holds_read_own on devart.holds for select to devart_agent
     using (agent_id = (select devart.my_agent_id()) or task_id = (select devart.my_task_id()));
 create policy budgets_read on devart.budgets for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null or (select devart.reads_all_costs()));
+create policy project on devart.budgets as restrictive for select to authenticated
+    using ((select devart.reads_all_costs()) or project_id = (select devart.current_project())
+        and (scope <> 'total' or (select devart.reads_shared_costs())));
 create policy budgets_create on devart.budgets for insert to authenticated
-    with check ((select devart.may_write('money', 'admin')));
+    with check ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budgets_edit on devart.budgets for update to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budgets_delete on devart.budgets for delete to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when scope in ('project', 'total') then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
 create policy budget_windows_read on devart.budget_windows for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null or (select devart.reads_all_costs()));
+create policy project on devart.budget_windows as restrictive for select to authenticated
+    using ((select devart.reads_all_costs()) or project_id = (select devart.current_project())
+        and (scope not in ('service', 'total') or (select devart.reads_shared_costs())
+            or scope_id in (select s.id from devart.service_registry s)));
 create policy service_prices_read on devart.service_prices for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using (service_id in (select s.id from devart.service_status s));
 create policy service_prices_read_usable on devart.service_prices for select to devart_agent
-    using (service_id in (select s.id from devart.service_registry s));
+    using (service_id in (select s.id from devart.service_status s));
 
 -- models and their calls: changed by functions only
 create policy models_read on devart.models for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select s.id from devart.service_status s));
 create policy model_catalog_read on devart.model_catalog for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_health_read on devart.model_health for select to authenticated
-    using ((select devart.get_my_role()) is not null);
+    using ((select devart.get_my_role()) is not null
+           and id in (select m.id from devart.models m));
 create policy gateways_read on devart.gateways for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy gateways_read_by_agents on devart.gateways for select to devart_agent
     using ((select devart.my_agent_id()) is not null);
+create policy gateway_keys_read on devart.gateway_keys for select to authenticated
+    using ((select devart.get_my_role()) = 'admin' or (select devart.get_my_role()) is not null
+           and (user_id is null or user_id = (select devart.my_user_id())));
 create policy model_calls_read on devart.model_calls for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy model_calls_read_own on devart.model_calls for select to devart_agent
@@ -37990,6 +43205,10 @@ create policy usage_days_read on devart.usage_days for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy usage_hours_read on devart.usage_hours for select to authenticated
     using ((select devart.get_my_role()) is not null);
+-- The forecast of a shared service counts the same projects as the row that the caller sees.
+create policy project on devart.usage_hours as restrictive for select to authenticated
+    using (project_id = (select devart.current_project())
+        or service_id in (select s.id from devart.service_registry s where s.shared));
 create policy task_flags_read on devart.task_flags for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
@@ -38006,6 +43225,8 @@ create policy agent_sandboxes_read_own on devart.agent_sandboxes for select to d
     using (agent_id = (select devart.my_agent_id()) or task_id = (select devart.my_task_id()));
 create policy sandbox_uses_read on devart.sandbox_uses for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.sandbox_uses as restrictive to authenticated
+    using (exists (select from devart.agent_sandboxes s where s.id = sandbox_id));
 create policy sandbox_uses_read_own on devart.sandbox_uses for select to devart_agent
     using (sandbox_id in (
         select s.id from devart.agent_sandboxes s
@@ -38018,6 +43239,8 @@ create policy service_accounts_read on devart.service_accounts for select to aut
 -- stops, alerts
 create policy alerts_read on devart.alerts for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.stops as restrictive to authenticated
+    using (project_id is null or project_id = (select devart.current_project()));
 create policy stops_read on devart.stops for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
@@ -38027,7 +43250,13 @@ create policy service_registry_read on devart.service_registry for select to aut
 create policy service_registry_create on devart.service_registry for insert to authenticated
     with check ((select devart.may_write('money', 'admin')));
 create policy service_registry_edit on devart.service_registry for update to authenticated
-    using ((select devart.may_write('money', 'admin')));
+    using ((select devart.may_write('money', 'admin')) and case
+        when shared then (select devart.may_administer('money'))
+        else project_id = (select devart.current_project()) end);
+create policy project on devart.service_registry as restrictive for select
+    to authenticated, devart_agent
+    using (case when shared then (select devart.reads_shared_costs())
+        else project_id = (select devart.current_project()) end);
 create policy service_registry_read_usable on devart.service_registry for select to devart_agent
     using (
         status <> 'DISABLED'
@@ -38038,6 +43267,8 @@ create policy approvals_read on devart.approvals for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy approval_votes_read on devart.approval_votes for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.approval_votes as restrictive to authenticated
+    using (exists (select from devart.approvals a where a.id = approval_votes.approval_id));
 create policy approval_delegations_read on devart.approval_delegations for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy approval_grants_read on devart.approval_grants for select to authenticated
@@ -38048,14 +43279,20 @@ create policy workflows_read on devart.workflows for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy task_templates_read on devart.task_templates for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.task_templates as restrictive to authenticated
+    using (exists (select from devart.workflows w where w.id = workflow_id));
 create policy workflow_runs_read on devart.workflow_runs for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy run_nodes_read on devart.run_nodes for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.run_nodes as restrictive to authenticated
+    using (exists (select from devart.workflow_runs r where r.id = run_id));
 create policy schedules_read on devart.schedules for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy schedule_starts_read on devart.schedule_starts for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy project on devart.schedule_starts as restrictive to authenticated
+    using (exists (select from devart.schedules s where s.id = schedule_id));
 
 -- rules for GitHub's repositories: changed by functions only
 create policy github_rules_read on devart.github_rules for select to authenticated
@@ -38077,7 +43314,9 @@ create policy knowledge_base_search on devart.knowledge_base for select to devar
 create policy system_settings_read on devart.system_settings for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy user_roles_read on devart.user_roles for select to authenticated
-    using (user_id = (select devart.my_user_id()) or (select devart.get_my_role()) = 'admin');
+    using (user_id = (select devart.my_user_id()) or (select devart.installation_role()) = 'admin');
+create policy projects_read on devart.projects for select to authenticated, devart_agent
+    using (id in (select (s.p).id from (select devart.my_projects() as p) s));
 create policy audit_log_read on devart.audit_log for select to authenticated
     using ((select devart.get_my_role()) = 'admin');
 
@@ -38089,6 +43328,7 @@ create policy agent_sandboxes_read_all on devart.agent_sandboxes for select to d
 create policy charges_read_all on devart.charges for select to devart_grafana using (true);
 create policy service_registry_read_all on devart.service_registry for select to devart_grafana
     using (true);
+create policy projects_read_all on devart.projects for select to devart_grafana using (true);
 create policy budgets_read_all on devart.budgets for select to devart_grafana using (true);
 create policy usage_days_read_all on devart.usage_days for select to devart_grafana using (true);
 create policy usage_hours_read_all on devart.usage_hours for select to devart_grafana using (true);
@@ -38108,6 +43348,30 @@ begin
         execute format(
             'create policy operators on %s for all to devart_operator
                 using (true) with check (true)',
+            v_table);
+    end loop;
+end
+$$;
+
+-- Projects. A restrictive policy confines all policies above to the current project. Each table
+-- with a mandatory project_id gets one, unless it has its own policy named "project". New rows
+-- default to the current project.
+do $$
+declare
+    v_table regclass;
+begin
+    for v_table in
+        select c.oid::regclass from pg_class c join pg_attribute a on a.attrelid = c.oid
+        where c.relkind in ('r', 'p') and c.relnamespace = 'devart'::regnamespace
+          and a.attname = 'project_id' and a.attnotnull
+    loop
+        execute format(
+            'alter table only %s alter project_id set default devart.current_project()', v_table);
+        continue when exists (
+            select from pg_policy p where p.polrelid = v_table and p.polname = 'project');
+        execute format(
+            'create policy project on %s as restrictive to authenticated, devart_agent
+                using (project_id = (select devart.current_project()))',
             v_table);
     end loop;
 end
@@ -38178,7 +43442,8 @@ comment on function devart.acts_to_approve is
     'approval.';
 comment on function devart.emergency_stop is
     'Stops all new work and spending from the commit on. Work in flight may complete and settle. '
-    'For supervisors.';
+    'For supervisors. Applies to the current project, or to all projects if an operator or an '
+    'admin of the installation calls it in "default".';
 comment on function devart.resume_work is
     'Ends the emergency stop and returns whether there was one. Individual pauses stay.';
 comment on function devart.pause is
@@ -38342,6 +43607,14 @@ comment on function devart.round_up_usd is
     'Rounds an amount up to a millionth of a dollar.';
 comment on function devart.my_budgets is
     'Returns the budgets that apply to the calling agent, with what remains of each.';
+comment on function devart.reads_shared_costs is
+    'Returns whether the caller may read the combined spending of all projects.';
+comment on function devart.set_member_budget is
+    'Sets the default budget of each member of the current project. For admins.';
+comment on function devart.share_service is
+    'Shares a service with all projects or with some. For admins of the installation.';
+comment on function devart.shared_services is
+    'Returns shared services with the spending of the current project. Used by service_status.';
 reset role;
 commit;
 
@@ -38367,6 +43640,8 @@ comment on function devart.gateway_token is
 comment on function devart.model_call_bodies is
     'Returns the stored request and response of a model call. Returns no row while the call runs, '
     'or if they were not stored or have expired.';
+comment on function devart.cost_report is
+    'Returns spending by project, user, key, model, month, day or tag.';
 comment on function devart.usage_by is
     'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
     'workflow, kind and unit.';
@@ -38544,6 +43819,14 @@ comment on function devart.redeliver_github is
     'Asks GitHub to send a webhook delivery again. For supervisors.';
 comment on function devart.verify_github_signature is
     'Checks an X-Hub-Signature-256 header against a body and a secret, in constant time.';
+comment on function devart.create_slack_link_code is
+    'Returns a single-use code that links a Slack user to the caller''s account.';
+comment on function devart.unlink_slack is
+    'Removes the caller''s Slack link, and returns whether there was one.';
+comment on function devart.set_slack_channel is
+    'Sets the ID of the current project''s Slack channel. Null removes it. Admins only.';
+comment on function devart.slack_status is
+    'Returns whether Slack is set up, the project''s channel, and whether the caller is linked.';
 comment on function devart.create_telegram_link_code is
     'Returns a single-use code that links a Telegram user to the caller''s account. Operators '
     'name the account.';
@@ -38563,6 +43846,16 @@ comment on function devart.users is
     'Lists users with their roles. Admins also see viewers and invitations.';
 comment on function devart.invite_user is
     'Invites an email address with a role, for seven days. For admins.';
+comment on function devart.set_user_suspended is
+    'Suspends a user, which ends their sessions and blocks their personal keys, or ends the '
+    'suspension. For admins of the installation. Returns the keys that the user issued.';
+comment on function devart.suspended_users is
+    'Lists suspended users. Empty except for admins of the installation.';
+comment on function devart.set_group_role is
+    'Maps a group of the identity provider to a role in a project, from each user''s next '
+    'sign-in. A null role removes the mapping. For admins of the installation.';
+comment on function devart.group_roles is
+    'Lists the group mappings. For admins of the installation.';
 comment on function devart.set_user_role is
     'Sets or, with null, removes another user''s role. Returns the API keys that the user has '
     'issued. For admins.';
@@ -38720,6 +44013,82 @@ comment on column devart.tool_calls.outcome is
 comment on column devart.tool_calls.replay_of is
     'The call whose outcome was returned. That row has the arguments and the result.';
 comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/933_comments_projects.sql ----
+
+begin;
+-- Descriptions of the functions for projects.
+
+comment on function devart.default_project is 'Returns the id of the project "default".';
+comment on function devart.current_project is
+    'Returns the id of the project that the request acts in. Choose it with the setting '
+    'devart.project or the header X-Devart-Project.';
+comment on function devart.installation_role is
+    'Returns the caller''s role in the project "default", whose admins administer the '
+    'installation.';
+comment on function devart.may_administer is
+    'Like may_write, for what belongs to the installation and not to a project.';
+comment on function devart.reads_all_costs is
+    'Returns whether the caller may read the costs and budgets of all projects.';
+comment on function devart.reads_prompts is
+    'Returns whether the caller''s role may read prompts and tool results in the current project.';
+comment on function devart.create_project is 'Creates a project. For admins of the installation.';
+comment on function devart.update_project is
+    'Changes a project''s prompt_role, for its admins, or archived, for admins of the '
+    'installation.';
+comment on function devart.my_projects is 'Lists the caller''s projects, with the role in each.';
+comment on function devart.set_project_member is
+    'Sets or, with null, removes a user''s role in a project. Returns whether the membership is '
+    'pending until the address has an account. For admins of the project.';
+comment on function devart.list_project_members is
+    'Lists the members of a project, including pending ones. For admins of the project.';
+comment on function devart.set_billing_user is
+    'Sets whether a user reads the costs and budgets of all projects. For admins of the '
+    'installation.';
+comment on function devart.billing_users is
+    'Lists the billing users. For admins of the installation.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/934_comments_keys.sql ----
+
+begin;
+-- Descriptions: Gateway keys.
+
+comment on function devart.create_gateway_key is
+    'Creates a personal key for the calling member or, for admins, an application''s key. models '
+    'and tools limit what it may call, and * in them matches any text. Returns id, name, prefix, '
+    'expires_at and api_key, which is shown only once.';
+comment on function devart.update_gateway_key is
+    'Changes a key''s budget_usd, period, models, tools, expires_at or store_prompts. Null removes '
+    'a limit. For the owner of a personal key, and for admins if it is an application''s.';
+comment on function devart.rotate_gateway_key is
+    'Gives a key a new secret. The previous one works for grace_seconds more.';
+comment on function devart.revoke_gateway_key is 'Revokes a key. For its owner and for admins.';
+comment on function devart.list_gateway_keys is
+    'Lists the keys that the caller may see, newest first. spent_usd covers the period of the '
+    'key''s budget, or else this month (UTC).';
+comment on function devart.my_allowance is
+    'Returns the calling member''s budget, spending and latest request in the current project, and '
+    'the project''s rules for prompts.';
+comment on function devart.request_allowance is
+    'Asks approvers to raise the calling member''s budget until it resets. Returns the approval''s '
+    'id.';
+comment on function devart.store_personal_prompts is
+    'Sets whether the current project stores the prompts of all personal keys. For its admins.';
+
+comment on table devart.gateway_keys is 'Keys that call models and tools through the gateway.';
+comment on column devart.gateway_keys.user_id is 'The owner. Null for an application''s key.';
+comment on column devart.gateway_keys.prefix is 'The start of the secret.';
+comment on column devart.gateway_keys.models is 'The models that it may call. Null: all.';
+comment on column devart.gateway_keys.tools is 'The tools that it may call. Null: all allowed.';
+comment on column devart.gateway_keys.last_used_at is 'Accurate to a minute.';
+comment on column devart.projects.stores_personal_prompts is
+    'Whether the prompts of personal keys are stored even if their owners have not chosen that.';
+comment on column devart.model_calls.user_id is 'The owner of the personal key that made the call.';
+comment on column devart.model_calls.tags is 'From the header x-devart-tags.';
 reset role;
 commit;
 
@@ -38895,6 +44264,10 @@ comment on column devart.approvals.voided_at is
 comment on column devart.audit_log.login is
     'The Postgres login used: authenticator for the API and PostgREST, devart_bridge_telegram for '
     'Telegram.';
+comment on column devart.budgets.from_default is
+    'Whether the budget follows the default for members of the project.';
+comment on column devart.budgets.user_id is
+    'The user of a user budget. Outside the project "default", scope_id is derived from it.';
 comment on column devart.budgets.raised_usd is
     'The part of budget_usd approved for single tasks in this period only.';
 comment on column devart.charges.kind is
@@ -38932,6 +44305,8 @@ comment on column devart.service_registry.held_usd is
     'Reserved in the current period.';
 comment on column devart.service_registry.raised_usd is
     'The part of budget_usd approved for single tasks in this period only.';
+comment on column devart.service_registry.shared_with is
+    'The projects that can use a shared service. Null means all.';
 comment on column devart.service_registry.spent_usd is
     'Spent in the current period.';
 comment on column devart.task_templates.position is
@@ -38970,6 +44345,27 @@ comment on column devart.workflows.definition is
     'The definition as it was submitted.';
 comment on column devart.workflows.item_id is
     'The marketplace item that it was installed from.';
+reset role;
+commit;
+
+-- ---- sql/idempotent/939_comments_webhooks.sql ----
+
+begin;
+-- Outgoing webhooks.
+
+comment on function devart.create_webhook_endpoint is
+    'Adds a webhook endpoint to the current project, and returns its secret once. For admins.';
+comment on function devart.update_webhook_endpoint is
+    'Changes, enables or disables a webhook endpoint. Null keeps a value. For admins.';
+comment on function devart.rotate_webhook_secret is
+    'Returns a new signing secret. The previous one also signs for 24 hours. For admins.';
+comment on function devart.delete_webhook_endpoint is 'Deletes a webhook endpoint. For admins.';
+comment on function devart.webhook_endpoints is
+    'Lists the webhook endpoints of the current project. For admins.';
+comment on function devart.webhook_messages is
+    'Lists an endpoint''s messages with their deliveries, newest first. For admins.';
+comment on function devart.test_webhook_endpoint is 'Sends a test event. For admins.';
+comment on function devart.resend_webhook is 'Sends a webhook message again. For admins.';
 reset role;
 commit;
 
@@ -39041,8 +44437,22 @@ grant execute on function
     devart.uuid_v7(), devart.my_id(), devart.my_user_id(), devart.my_account_id(),
     devart.my_agent_id(), devart.my_task_id(), devart.get_my_role(),
     devart.may_write(devart.area, devart.app_role), devart.is_supervisor(),
+    devart.default_project(), devart.current_project(), devart.installation_role(),
+    devart.may_administer(devart.area, devart.app_role), devart.reads_all_costs(),
+    devart.reads_prompts(),
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
+
+-- Projects. Routing keys and links contain a project's name, and rows refer to its id without a
+-- foreign key, so nobody renames or deletes one.
+revoke insert, update, delete on devart.projects from service_role, devart_operator;
+grant select on devart.projects to authenticated, devart_agent;
+grant execute on function devart.my_projects() to authenticated, devart_agent;
+grant execute on function
+    devart.create_project(text), devart.update_project(text, jsonb),
+    devart.set_project_member(text, text, devart.app_role), devart.list_project_members(text),
+    devart.set_billing_user(text, boolean), devart.billing_users()
+    to authenticated;
 
 -- Domains call these functions with the writer's rights.
 grant execute on function devart_private.check_json(jsonb, text, int), devart_private.refuse_title()
@@ -39067,7 +44477,7 @@ grant select on
     to authenticated;
 grant insert (title, description, priority, payload, parent_task_id, service_id,
               required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-              traceparent, timeout_seconds, needs_approval, request_digest, status)
+              traceparent, timeout_seconds, needs_approval, request_digest, status, project_id)
     on devart.tasks to authenticated, devart_agent;
 -- Not run_at: it decides the status, whose history only update_task and its like may write.
 grant update (title, description, priority, payload, service_id, required_capabilities,
@@ -39144,6 +44554,8 @@ grant execute on function
     devart.pause(text, uuid, text), devart.resume(text, uuid),
     devart.create_telegram_link_code(uuid), devart.unlink_telegram(uuid),
     devart.has_telegram_link(),
+    devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
+    devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
     devart.trigger_workflow(uuid, jsonb, text), devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
@@ -39174,6 +44586,8 @@ grant execute on function
     devart.purge_outbox(text, bigint[]), devart.users(),
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
     devart.remove_user(uuid),
+    devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
+    devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
     devart.set_github_rule(
         text, text, text, text[], devart.task_priority, devart.task_trust),
     devart.delete_github_rule(uuid), devart.redeliver_github(text)
@@ -39229,6 +44643,9 @@ grant execute on function
     devart_private.sign_in_by_code, devart_private.change_account,
     devart_private.leave_for_github, devart_private.return_from_github,
     devart_private.sign_in_by_github,
+    devart_private.sign_in_by_oidc, devart_private.passwords_are_on(),
+    devart_private.begin_device_login, devart_private.confirm_device_login,
+    devart_private.sign_in_by_device,
     devart_private.agent_may_listen(uuid), devart_private.agent_may_take_from(uuid, text),
     devart_private.exchange_sandbox_token(text, text),
     devart_private.receive_github_delivery(text, text, jsonb, text),
@@ -39306,6 +44723,27 @@ grant execute on function
     devart_private.telegram_question_shown(bigint, bigint, jsonb)
     to devart_bridge_telegram;
 
+-- Slack and traces
+grant execute on function
+    devart_private.unregister_topic(text),
+    devart_private.slack_request(uuid, text),
+    devart_private.slack_request_shown(uuid, text, text, text),
+    devart_private.link_slack_user(text, text), devart_private.unlink_slack_user(text),
+    devart_private.decide_by_slack(text, uuid, text, text, text),
+    devart_private.trace_spans(text, uuid, bigint, boolean)
+    to devart_bridge_notify;
+
+-- Admins manage webhooks, and devart-notify sends them
+grant execute on function
+    devart.create_webhook_endpoint, devart.update_webhook_endpoint, devart.rotate_webhook_secret,
+    devart.delete_webhook_endpoint, devart.webhook_endpoints, devart.webhook_messages,
+    devart.test_webhook_endpoint, devart.resend_webhook
+    to authenticated;
+grant execute on function
+    devart_private.due_webhook_endpoints, devart_private.claim_webhooks,
+    devart_private.record_webhooks
+    to devart_bridge_notify;
+
 -- The bridge to GitHub brings what pull requests change, who may write there, and what was missed
 grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
@@ -39355,6 +44793,20 @@ grant execute on function devart.add_model, devart.remove_model to authenticated
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
+grant execute on function devart.reads_shared_costs, devart.shared_services
+    to authenticated, devart_agent;
+grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
+    to authenticated;
+
+-- Gateway keys
+grant select on devart.gateway_keys to authenticated;
+-- Lists of calls look up the key's name. No policy shows an agent any row.
+grant select (id, name) on devart.gateway_keys to devart_agent;
+grant execute on function
+    devart.create_gateway_key, devart.update_gateway_key, devart.rotate_gateway_key,
+    devart.revoke_gateway_key, devart.list_gateway_keys, devart.my_allowance,
+    devart.request_allowance, devart.store_personal_prompts
+    to authenticated;
 
 -- The gateway begins and finishes calls for callers whose key it presents, and reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;
@@ -39377,6 +44829,7 @@ grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authe
 grant execute on function devart.begin_tool_call, devart.finish_tool_call to devart_agent;
 grant execute on function
     devart_private.report_tool_server, devart_private.gateway_tools,
+    devart_private.gateway_tool_servers,
     devart_private.begin_server_call, devart_private.finish_server_call
     to devart_gateway;
 
@@ -39409,6 +44862,12 @@ grant select on devart.queue_depth, devart.agent_status_summary, devart.service_
     devart.usage_hours, devart.service_windows, devart.expected_hours, devart.spending_forecast,
     devart.knowledge_backlog
     to devart_grafana;
+grant execute on function devart.shared_services to devart_grafana;
+grant select (id, name) on devart.projects to devart_grafana;
+grant select (project_id) on
+    devart.agent_sandboxes, devart.agents, devart.budgets, devart.charges, devart.knowledge_base,
+    devart.model_calls, devart.service_registry, devart.task_flags, devart.tasks, devart.usage_days
+    to devart_grafana;
 grant select (day, service_id, kind, spent_usd) on devart.usage_days to devart_grafana;
 grant select (task_id, kind, cost_usd, tasks, usual_usd, most_usd, flagged_at, ended_at)
     on devart.task_flags to devart_grafana;
@@ -39422,9 +44881,9 @@ grant select (service_id, task_id, kind, amount_usd, created_at)
     on devart.charges to devart_grafana;
 grant select (id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
               substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
-              window_end, deferred_until)
+              window_end, deferred_until, shared)
     on devart.service_registry to devart_grafana;
-grant select (scope, scope_id, budget_usd, period, spent_usd, held_usd, window_end)
+grant select (scope, scope_id, user_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;
 grant select (id, model_used, outcome, replayed, usage, cost_usd, first_byte_ms, duration_ms,
               created_at)

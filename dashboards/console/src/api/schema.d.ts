@@ -10742,11 +10742,11 @@ export interface components {
         };
         /** @description A key that a user issued and may still know. */
         GivenKey: {
-            /** @description The name of the agent or service account. */
+            /** @description The name of the agent, application or service account. */
             holder: string;
             /**
-             * @description True for an agent's key, which keeps working. A service account's key is limited to the
-             *     user's current role.
+             * @description True for an agent's or application's key, which keeps working. A service account's key is
+             *     limited to the user's current role.
              */
             is_agents: boolean;
             key_id: string;
