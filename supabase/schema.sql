@@ -9662,7 +9662,7 @@ begin
     perform devart_private.require_admin_of(null);
     v_project_id := devart_private.project_to_manage(project, 'admin');
     if group_name is null or length(group_name) not between 1 and 500
-       or group_name ~ '^\s|\s$|[[:cntrl:]]' then
+       or group_name ~ '^[[:space:]]|[[:space:]]$|[[:cntrl:]]' then
         perform devart_private.refuse_argument(
             'group_name', 'must be one line of 1 to 500 characters, without spaces at its ends');
     end if;
@@ -31496,7 +31496,7 @@ returns table (
 )
 language plpgsql stable rows 50
 set search_path = pg_catalog, pg_temp set enable_sort = off set jit = off
-set enable_seqscan = off
+set enable_seqscan = off set max_parallel_workers_per_gather = 0
 set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_column
 declare
@@ -41520,7 +41520,7 @@ create or replace function devart_private.claim_webhooks(p_endpoint_id uuid)
 returns table (
     lease_token uuid, project text, url text, format text, secrets bytea[], messages json
 )
-language plpgsql security definer
+language plpgsql security definer rows 1
 set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
 set enable_bitmapscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare

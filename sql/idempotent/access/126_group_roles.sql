@@ -13,7 +13,7 @@ begin
     perform devart_private.require_admin_of(null);
     v_project_id := devart_private.project_to_manage(project, 'admin');
     if group_name is null or length(group_name) not between 1 and 500
-       or group_name ~ '^\s|\s$|[[:cntrl:]]' then
+       or group_name ~ '^[[:space:]]|[[:space:]]$|[[:cntrl:]]' then
         perform devart_private.refuse_argument(
             'group_name', 'must be one line of 1 to 500 characters, without spaces at its ends');
     end if;

@@ -52,7 +52,7 @@ returns table (
 )
 language plpgsql stable rows 50
 set search_path = pg_catalog, pg_temp set enable_sort = off set jit = off
-set enable_seqscan = off
+set enable_seqscan = off set max_parallel_workers_per_gather = 0
 set plan_cache_mode = force_generic_plan as $$
 #variable_conflict use_column
 declare

@@ -27,7 +27,7 @@ create or replace function devart_private.claim_webhooks(p_endpoint_id uuid)
 returns table (
     lease_token uuid, project text, url text, format text, secrets bytea[], messages json
 )
-language plpgsql security definer
+language plpgsql security definer rows 1
 set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
 set enable_bitmapscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare

@@ -158,6 +158,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "update devart.tasks set project_id = project_id where title = 'of the team'"),
     ("devart_owner", "select devart_private.check_task_service(devart.default_project(), '{service}')"),
     ("service_role", "select devart_private.enter_project(devart.default_project())"),
+    ("authenticated", "set local devart.project = 'team'; select devart.create_task('of the team');
+        select devart.delete_task(t.id) from devart.tasks t"),
     // agents
     ("authenticated", "select devart.register_agent('new', '{go,c}')"),
     ("authenticated", "select devart.revoke_agent_key(a.id, k ->> 'key_id')

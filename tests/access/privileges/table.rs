@@ -961,6 +961,7 @@ pub const MAY: &[(&str, &str)] = &[
     ("read: select from devart.server_tools", "-+++----++-"),
     ("read: select from devart.tools", "-+++----++-"),
     ("read: select from devart.gateway_keys", "-+++----++-"),
+    ("select count(id) from devart.gateway_keys", "-+++++++++-"),
     (
         "read: select from devart.list_gateway_keys()",
         "-+++----++-",
