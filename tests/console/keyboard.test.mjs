@@ -15,6 +15,7 @@ const pages = {
   n: "Tools",
   b: "Sandboxes",
   e: "Models",
+  y: "Keys",
   l: "Calls",
   s: "Services",
   c: "Costs",
@@ -22,6 +23,7 @@ const pages = {
   m: "Marketplace",
   h: "Health",
   f: "Grafana",
+  v: "Webhooks",
   x: "Projects",
   p: "Users",
   u: "Audit",
@@ -29,7 +31,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Costs", "Grafana", "Projects", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Costs", "Grafana", "Projects", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

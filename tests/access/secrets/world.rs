@@ -80,6 +80,7 @@ impl World {
                           agent_id, service_id, model_asked, model_used, route, streamed, outcome)
                       select id, id, 'm', 'm', 'chat', false, 'refused' from devart.agents;
                       select devart.create_gateway_key('app', true);
+                      select devart.create_webhook_endpoint('http://hook.invalid');
                       select devart.set_tool_rule('s/t', 'ask');
                       insert into devart.tool_calls (agent_id, tool, effect, outcome)
                       select id, 't', 'pure', 'refused' from devart.agents;

@@ -351,6 +351,7 @@ async fn everybody(world: &World) -> Result<Vec<Who>> {
         Who::Bridge("openai"),
         Who::Bridge("github"),
         Who::Bridge("kubernetes"),
+        Who::Bridge("notify"),
         Who::Grafana,
         Who::Scaler,
         Who::Realtime,

@@ -9,6 +9,14 @@ with named (kind, thing) as (
     union all
     select 'model call', jsonb_build_object('id', c.id) from devart.model_calls c
     union all
+    select 'device', jsonb_build_object(
+        'user_code', l.user_code,
+        'device_code', encode(sha256(convert_to(l.user_code, 'UTF8')), 'hex'))
+    from devart_private.device_logins l
+    union all
+    select 'member', jsonb_build_object('name', 'default', 'email', u.email)
+    from auth.users u where u.email like 'named%'
+    union all
     select 'gateway key', jsonb_build_object('id', k.id) from devart.gateway_keys k
     union all
     select 'webhook', jsonb_build_object('id', e -> 'id') from devart.webhook_endpoints() e

@@ -147,6 +147,12 @@ select devart_private.park_task((devart.create_task('over budget')).id, null,
 from devart.service_registry s where s.name like 'named %';
 update devart_private.budget_waits set only_people = true where not only_people;
 
+-- Terminals that wait for a login
+insert into devart_private.device_logins (device_sha256, user_code, address, expires_at)
+select sha256(sha256(convert_to('CODE' || n, 'UTF8'))), 'CODE' || n, '127.0.0.1',
+    now() + interval '1 hour'
+from generate_series(1, 30) n;
+
 -- Gateway keys
 select devart.create_gateway_key('named ' || n, true) from generate_series(1, 30) n;
 select devart.set_member_budget(1000);
