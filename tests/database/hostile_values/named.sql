@@ -17,6 +17,8 @@ with named (kind, thing) as (
     select 'member', jsonb_build_object('name', 'default', 'email', u.email)
     from auth.users u where u.email like 'named%'
     union all
+    select 'leaver', jsonb_build_object('id', devart_private.user_of('leaver@example.org'))
+    union all
     select 'gateway key', jsonb_build_object('id', k.id) from devart.gateway_keys k
     union all
     select 'webhook', jsonb_build_object('id', e -> 'id') from devart.webhook_endpoints() e

@@ -33,7 +33,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/model-calls", "", "model call"),
     ("/api/models", "", "model"),
     ("/api/outbox", "", "buried row"),
-    ("/api/users", "/suspension", "person"),
+    ("/api/users", "/suspension", "leaver"),
     ("/api/users", "", "guest"),
     ("/api/marketplace/", "/card", "agent item"),
     ("/api/marketplace/", "", "item"),

@@ -153,6 +153,9 @@ select sha256(sha256(convert_to('CODE' || n, 'UTF8'))), 'CODE' || n, '127.0.0.1'
     now() + interval '1 hour'
 from generate_series(1, 30) n;
 
+-- An account to suspend, whose sessions and links no other request needs
+insert into auth.users (email, email_confirmed_at) values ('leaver@example.org', now());
+
 -- Gateway keys
 select devart.create_gateway_key('named ' || n, true) from generate_series(1, 30) n;
 select devart.set_member_budget(1000);
