@@ -1,3 +1,5 @@
+import { devartCommand, formatMoney } from "@/lib/format";
+
 export const texts = {
   title: "Webhooks",
   add: "Add endpoint",
@@ -5,7 +7,7 @@ export const texts = {
   save: "Save",
   none: "No webhook endpoints yet",
   noneBody: "An endpoint receives signed events when tasks finish, approvals are decided or alerts are raised.",
-  noneCommand: "devart webhook add https://example.org/hook --event task.done",
+  noneCommand: devartCommand("webhook", "add", "https://example.org/hook", "--event", "task.done"),
   url: "URL",
   events: "Events",
   eventsHint: "Comma-separated, such as task.done, task.failed, run.*, approval.*, budget.threshold or alert.*",
