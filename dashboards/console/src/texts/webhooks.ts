@@ -1,4 +1,4 @@
-import { devartCommand, formatMoney } from "@/lib/format";
+import { devartCommand } from "@/lib/format";
 
 export const texts = {
   title: "Webhooks",
