@@ -63,3 +63,10 @@ comment on function devart.share_service is
     'Shares a service with all projects or with some. For admins of the installation.';
 comment on function devart.shared_services is
     'Returns shared services with the spending of the current project. Used by service_status.';
+
+comment on function devart.set_rate_limit is
+    'Replaces the rate limits of a key, agent, project, deployment or tool_server. Null is '
+    'unlimited. For admins.';
+comment on function devart.rate_limits is
+    'Lists rate limits with their usage in the last minute. Deployments and tool servers are '
+    'listed even without a limit.';

@@ -389,6 +389,7 @@ grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
 grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
     to authenticated;
+grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
 
 -- Gateway keys
 grant select on devart.gateway_keys to authenticated;

@@ -17,7 +17,7 @@ end
 $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
--- which it may have caused.
+-- which it may have caused. Nor is the error of a function tool that met a rate limit.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -25,6 +25,11 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_run.outcome = 'failed' and p_run.retry_count = p_call.retry_count
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        and not exists (
+            select from devart_private.rate_limited_requests r
+            where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
+              and r.attempt < p_call.attempt
+              and r.refused_at between p_run.created_at and p_run.finished_at)
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.

@@ -42,19 +42,28 @@ end
 $$;
 
 -- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
+drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
 create or replace function devart_private.pay_for_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8
+    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8,
+    p_may_wait boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_hold jsonb := devart_private.reserve_model_call(
-        p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
-        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
+    v_hold jsonb := devart_private.hold_within_server_limit(p_call, p_service_id, p_hold_seconds);
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
         return devart_private.start_tool_call(p_call, p_decision);
+    elsif v_hold ? 'rate_limit' then
+        if p_may_wait and devart_private.is_brief_refusal(v_hold) then
+            return '{"verdict": "wait_for_limit"}';
+        end if;
+        perform devart_private.note_rate_limited(
+            p_call.task_id, p_call.attempt, p_call.digest, v_hold);
+        return devart_private.record_tool_call(p_call, 'refused', 'refused', format(
+            'The tool %s did not run: %s. Retry in %s s.', p_call.tool, v_hold ->> 'reason',
+            v_hold ->> 'retry_after'));
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
@@ -75,11 +84,12 @@ $$;
 
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one) and awaited_id (the call_id of an earlier verdict running).
+-- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running).
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
 --   running          ask again soon
+--   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
 create or replace function devart_private.begin_server_call(
@@ -161,6 +171,7 @@ begin
         return '{"verdict": "connect"}';
     end if;
     return devart_private.pay_for_tool_call(
-        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8);
+        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8,
+        p_state @> '{"may_wait": true}');
 end
 $$;

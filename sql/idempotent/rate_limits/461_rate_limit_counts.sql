@@ -1,0 +1,204 @@
+-- Counting calls against rate limits. The counts of a limit change only while its row is locked.
+--
+-- p_tokens is what a call counts for its caller, and p_sent_tokens what it counts for a deployment.
+-- They differ when the gateway adds an output cap.
+
+-- The holds of a killed gateway expire, so its calls stop counting without any cleanup.
+create or replace function devart_private.count_in_flight(p_limit_id uuid)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select count(*) from devart_private.rate_limit_calls c
+        where c.limit_id = p_limit_id and (
+            select h.status = 'HELD' and h.expires_at > clock_timestamp()
+            from devart.holds h where h.id = c.call_id));
+end
+$$;
+
+-- Why one limit refuses a call now, or null.
+create or replace function devart_private.refusal_by_limit(
+    p_limit devart_private.rate_limits, p_tokens bigint
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_until timestamptz;
+    v_measure text;
+    v_subject text;
+    v_amount text;
+begin
+    if p_tokens > p_limit.tokens_per_minute then
+        v_measure := 'tokens_per_minute';
+    else
+        -- The latest second that must leave the window before the call fits.
+        select w.counted_until, case when w.requests >= p_limit.requests_per_minute
+            then 'requests_per_minute' else 'tokens_per_minute' end
+        into v_until, v_measure
+        from (
+            select u.counted_until, sum(u.requests) over later as requests,
+                sum(u.tokens) over later as tokens
+            from devart_private.rate_limit_usage u
+            where u.limit_id = p_limit.id and u.counted_until > v_now
+            window later as (order by u.counted_until desc)) w
+        where w.requests >= p_limit.requests_per_minute
+           or w.tokens + p_tokens > p_limit.tokens_per_minute
+        order by w.counted_until desc limit 1;
+    end if;
+    if v_measure is null then
+        if p_limit.calls_in_flight is null
+           or devart_private.count_in_flight(p_limit.id) < p_limit.calls_in_flight then
+            return null;
+        end if;
+        v_measure := 'calls_in_flight';
+        v_until := v_now + interval '1 second';
+    end if;
+
+    v_subject := format('the %s "%s"', replace(p_limit.scope, '_', ' '),
+        (devart_private.rate_limit_subject(p_limit.scope, p_limit.id)).name);
+    v_amount := format('%s (%s)', replace(v_measure, '_', ' '), to_jsonb(p_limit) ->> v_measure);
+    return jsonb_build_object(
+        'admitted', false, 'scope', p_limit.scope, 'rate_limit', p_limit.scope || '.' || v_measure
+    ) || case when v_until is null then jsonb_build_object(
+        'code', 'request_too_large',
+        'reason', format(
+            'the request counts as %s tokens, and exceeds the whole limit on %s of %s',
+            p_tokens, v_amount, v_subject))
+    else jsonb_build_object(
+        'code', 'rate_limited',
+        'reason', format('%s has reached its limit on %s', v_subject, v_amount),
+        -- The clients of OpenAI and Anthropic ignore a Retry-After above 60.
+        'retry_after', least(ceil(extract(epoch from v_until - v_now)), 60)) end;
+end
+$$;
+
+-- Why these limits refuse a call now, or null. Takes no lock. A caller's limit is named before a
+-- deployment's, since another deployment would not help.
+create or replace function devart_private.rate_refusal(
+    p_ids uuid[], p_tokens bigint, p_sent_tokens bigint default null
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select r.refusal
+        from devart_private.rate_limits l, devart_private.refusal_by_limit(l, coalesce(
+            case l.scope when 'deployment' then p_sent_tokens end, p_tokens)) as r (refusal)
+        where l.id = any (p_ids) and r.refusal is not null
+        order by l.scope = 'deployment', (r.refusal ->> 'retry_after')::int desc nulls first, l.id
+        limit 1);
+end
+$$;
+
+-- Adds to the current second of a locked limit, and returns when that stops counting. The window
+-- is at least a second longer than a minute, since a provider sees each call a little later.
+create or replace function devart_private.add_rate_usage(
+    p_limit_id uuid, p_requests bigint, p_tokens bigint
+)
+returns timestamptz language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_until constant timestamptz := date_trunc('second', v_now) + interval '62 seconds';
+begin
+    update devart_private.rate_limit_usage u
+    set requests = u.requests + p_requests, tokens = u.tokens + p_tokens
+    where u.limit_id = p_limit_id and u.counted_until = v_until;
+    if not found then
+        insert into devart_private.rate_limit_usage
+        values (p_limit_id, v_until, p_requests, p_tokens);
+        delete from devart_private.rate_limit_usage u
+        where u.limit_id = p_limit_id and u.counted_until <= v_now;
+        delete from devart_private.rate_limit_calls c
+        where c.limit_id = p_limit_id
+          and (select h.status = 'HELD' from devart.holds h where h.id = c.call_id) is not true;
+    end if;
+    return v_until;
+end
+$$;
+
+-- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
+-- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
+-- that a deployment counts even if the reply is shorter.
+create or replace function devart_private.count_limited_call(
+    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_locked uuid[] := array(
+        select l.id from devart_private.rate_limits l where l.id = any (p_ids)
+        order by l.id for no key update);
+    v_refusal jsonb;
+    v_limit record;
+    v_until timestamptz;
+begin
+    v_refusal := devart_private.rate_refusal(v_locked, p_tokens, p_sent_tokens);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    for v_limit in
+        select l.id, case l.scope when 'deployment' then p_sent_tokens else p_tokens end as tokens,
+            case l.scope when 'deployment' then p_least_output else 0 end as least_output
+        from devart_private.rate_limits l where l.id = any (v_locked)
+    loop
+        v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
+        insert into devart_private.rate_limit_calls
+        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output);
+    end loop;
+    return null;
+end
+$$;
+
+-- Replaces a call's estimate by its usage, which is null if the provider served nothing. A caller
+-- gets the request back if the provider was at fault, so that a failover counts once.
+create or replace function devart_private.end_limited_call(
+    p_call_id uuid, p_usage jsonb, p_status_code int default null
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_ids uuid[] := array(
+        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = p_call_id);
+    v_is_returned boolean;
+    v_output numeric;
+    v_other numeric;
+    v_excess bigint;
+    v_call record;
+begin
+    if v_ids = '{}' then
+        return;
+    end if;
+    v_is_returned := p_usage is null and coalesce(p_status_code = 429 or p_status_code >= 500, true);
+    select sum(u.value::numeric) filter (where u.key = 'output_token'),
+        coalesce(sum(u.value::numeric) filter (where u.key <> 'output_token'), 0)
+    into v_output, v_other
+    -- Audio tokens are part of the input and output.
+    from jsonb_each_text(p_usage - 'audio_token') u where u.key like '%token';
+    perform from devart_private.rate_limits l where l.id = any (v_ids)
+    order by l.id for no key update;
+    for v_call in
+        delete from devart_private.rate_limit_calls c using devart_private.rate_limits l
+        where c.call_id = p_call_id and l.id = c.limit_id
+        returning c.*, l.scope
+    loop
+        v_excess := case when p_usage is null then 0
+            else least(v_other + greatest(v_output, v_call.least_output), 1e12) end - v_call.tokens;
+        if v_excess > 0 then
+            perform devart_private.add_rate_usage(v_call.limit_id, 0, v_excess);
+        elsif v_excess < 0 or v_is_returned then
+            update devart_private.rate_limit_usage u
+            set tokens = u.tokens + v_excess,
+                requests = u.requests - (v_is_returned and v_call.scope <> 'deployment')::int
+            where u.limit_id = v_call.limit_id and u.counted_until = v_call.counted_until;
+        end if;
+    end loop;
+end
+$$;

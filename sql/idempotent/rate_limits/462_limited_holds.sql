@@ -1,0 +1,139 @@
+-- Holding money for a model call or a tool call within its rate limits. The limits are checked
+-- without a lock, and again with one after the hold. A refusal leaves no lock and no write.
+
+-- The output cap for a request that has none, or null. Providers count the cap against their quota,
+-- so the model's maximum would use up a token limit in a few calls.
+create or replace function devart_private.default_output_cap(p_deployment_id uuid)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select least(greatest(l.tokens_per_minute / 4, 16), 16384)
+        from devart_private.rate_limits l
+        where l.id = p_deployment_id and l.tokens_per_minute is not null);
+end
+$$;
+
+-- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
+-- allows, if it sets a cap.
+create or replace function devart_private.hold_within_limits(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
+    p_hold_seconds float8, p_asked_output bigint
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[] := array(
+        select l.id from devart_private.rate_limits l where l.id in (
+            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+    v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
+    v_output bigint := coalesce(p_asked_output, 0);
+    v_answer jsonb;
+    v_refusal jsonb;
+begin
+    if v_ids = '{}' then
+        return devart_private.hold_model_call(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
+            p_choices, p_hold_seconds);
+    elsif devart_private.default_output_cap(p_call.deployment_id) is not null then
+        v_output := coalesce(p_most::bigint * p_choices, 0);
+    end if;
+    v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    begin
+        v_answer := devart_private.hold_model_call(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
+            p_choices, p_hold_seconds);
+        if not (v_answer ->> 'admitted')::boolean then
+            return v_answer;
+        end if;
+        v_output := least(v_output, (v_answer ->> 'output_cap')::bigint * p_choices);
+        -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
+        v_refusal := devart_private.count_limited_call(
+            v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
+            case p_call.route when 'messages' then 0 else v_output end);
+        if v_refusal is not null then
+            raise sqlstate 'DV429';
+        end if;
+    exception when sqlstate 'DV429' then
+        return v_refusal;
+    end;
+    perform devart_private.forget_rate_limited(
+        p_call.task_id, p_call.attempt, p_call.request_digest);
+    return v_answer;
+end
+$$;
+
+create or replace function devart_private.hold_tool_call(
+    p_call devart.tool_calls, p_server_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.reserve_model_call(
+        p_server_id, p_server_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
+        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
+end
+$$;
+
+-- hold_tool_call, or a refusal of rate_refusal.
+create or replace function devart_private.hold_within_server_limit(
+    p_call devart.tool_calls, p_server_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answer jsonb;
+    v_refusal jsonb;
+begin
+    if not exists (select from devart_private.rate_limits l where l.id = p_server_id) then
+        return devart_private.hold_tool_call(p_call, p_server_id, p_hold_seconds);
+    end if;
+    v_refusal := devart_private.rate_refusal(array[p_server_id], 0);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    begin
+        v_answer := devart_private.hold_tool_call(p_call, p_server_id, p_hold_seconds);
+        if not (v_answer ->> 'admitted')::boolean then
+            return v_answer;
+        end if;
+        v_refusal := devart_private.count_limited_call(
+            array[p_server_id], (v_answer ->> 'call_id')::uuid, 0, 0, 0);
+        if v_refusal is not null then
+            raise sqlstate 'DV429';
+        end if;
+    exception when sqlstate 'DV429' then
+        return v_refusal;
+    end;
+    perform devart_private.forget_rate_limited(p_call.task_id, p_call.attempt, p_call.digest);
+    return v_answer;
+end
+$$;
+
+-- Whether a refused call should wait at the gateway, since there may soon be room.
+create or replace function devart_private.is_brief_refusal(p_refusal jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((p_refusal ->> 'retry_after')::int <= 10, false)
+$$;
+
+-- The verdict of begin_model_call on a call that a limit refuses.
+create or replace function devart_private.refuse_over_limit(
+    p_call devart.model_calls, p_refusal jsonb, p_may_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_may_wait and devart_private.is_brief_refusal(p_refusal) then
+        return '{"verdict": "wait_for_holds"}';
+    elsif p_refusal ->> 'code' = 'rate_limited' then
+        perform devart_private.note_rate_limited(
+            p_call.task_id, p_call.attempt, p_call.request_digest, p_refusal);
+    end if;
+    return p_refusal || '{"verdict": "refused"}';
+end
+$$;
