@@ -176,7 +176,8 @@ begin
     if v_ids = '{}' then
         return;
     end if;
-    v_is_returned := p_usage is null and coalesce(p_status_code = 429 or p_status_code >= 500, true);
+    v_is_returned := p_usage is null
+        and coalesce(p_status_code = 429 or p_status_code >= 500, true);
     select sum(u.value::numeric) filter (where u.key = 'output_token'),
         coalesce(sum(u.value::numeric) filter (where u.key <> 'output_token'), 0)
     into v_output, v_other

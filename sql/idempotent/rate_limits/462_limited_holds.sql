@@ -36,7 +36,8 @@ begin
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-    elsif devart_private.default_output_cap(p_call.deployment_id) is not null then
+    elsif p_call.route <> 'embeddings'
+          and devart_private.default_output_cap(p_call.deployment_id) is not null then
         v_output := coalesce(p_most::bigint * p_choices, 0);
     end if;
     v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
