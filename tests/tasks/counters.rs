@@ -14,7 +14,7 @@ use crate::support::{Database, run_sql, sqlstate};
 const MOST: i32 = 1_000_000_000;
 
 /// Integers that nothing adds to.
-const NOT_COUNTED: [&str; 15] = [
+const NOT_COUNTED: [&str; 18] = [
     "devart.agent_sandboxes.exit_code",
     "devart.model_calls.attempt",
     "devart.model_calls.duration_ms",
@@ -24,10 +24,13 @@ const NOT_COUNTED: [&str; 15] = [
     "devart.model_calls.status_code",
     "devart.model_catalog.max_output_tokens",
     "devart.model_catalog.tier_tokens",
+    "devart.tasks.concurrency_limit",
     "devart.tasks.lane_id",
     "devart_private.call_cost_days.lane_id",
     "devart_private.disk_probe.id",
     "devart_private.idempotency.status",
+    "devart_private.key_queue.concurrency_limit",
+    "devart_private.key_queue.lane_id",
     "devart_private.model_bodies.known_messages",
     "devart_private.sandbox_identities.attempt",
 ];

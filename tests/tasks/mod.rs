@@ -5,6 +5,8 @@ mod batches;
 mod claim_order;
 mod claim_race;
 mod claim_recall;
+mod concurrency_keys;
+mod concurrency_races;
 mod counters;
 mod creation;
 mod dependencies;

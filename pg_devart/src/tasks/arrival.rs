@@ -11,7 +11,7 @@ use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-use super::{estimate, lanes, project, request_digest, runnable, trust, waits};
+use super::{concurrency_keys, estimate, lanes, project, request_digest, runnable, trust, waits};
 use crate::error::Error;
 use crate::pg::clock;
 use crate::pg::labels::Label;
@@ -64,7 +64,8 @@ mod devart_private {
         estimate::round_up(&mut row);
         let project = project::assign(trigger, &mut row);
         set_priority(trigger, &mut row);
-        set_lane(trigger, &mut row, project);
+        let has_key = concurrency_keys::prepare(&mut row);
+        set_lane(trigger, &mut row, project, has_key);
         set_status(trigger, &mut row);
         set_creator(&mut row);
         trust::inherit(trigger, &mut row);
@@ -91,8 +92,10 @@ mod devart_private {
             Check::Wait if !was_left(&row, from) => refuse_without_wait(),
             Check::Wait => (),
             Check::Nothing => (),
-            Check::Place => requeue(trigger, &mut row, true),
-            Check::PlaceAgain => requeue(trigger, &mut row, false),
+            Check::Place | Check::PlaceAgain => {
+                requeue(trigger, &mut row, check == Check::Place);
+                concurrency_keys::park(&mut row);
+            }
             Check::Votes | Check::VotesAgain => {
                 let may_be_approved = check == Check::Votes;
                 if runnable::needs_votes(trigger, &row, may_be_approved) {
@@ -126,7 +129,8 @@ mod devart_private {
         let required = |row: &NewRow| row.get::<Vec<String>>(c"required_capabilities");
         let changes_lane = required(&row) != required(&replaced);
         if changes_lane {
-            set_lane(trigger, &mut row, project::of(&replaced));
+            let is_parked = concurrency_keys::is_parked(&replaced);
+            set_lane(trigger, &mut row, project::of(&replaced), is_parked);
         }
         if waits_for_a_worker(status_of(&row)) {
             let place = |row: &NewRow| {
@@ -232,17 +236,18 @@ fn priority_of(trigger: &PgTrigger, task_id: Uuid) -> Option<pg_sys::Oid> {
 }
 
 /// Sorts the capabilities, so that each set of them is one lane.
-fn set_lane(trigger: &PgTrigger, row: &mut NewRow, project: Uuid) {
+fn set_lane(trigger: &PgTrigger, row: &mut NewRow, project: Uuid, is_parked: bool) {
+    let sign: i32 = if is_parked { -1 } else { 1 };
     let required: Vec<String> = row.get(c"required_capabilities").unwrap_or_default();
     if required.is_empty()
         && let Some(lane) = general_lane(project)
     {
-        row.set(c"lane_id", lane);
+        row.set(c"lane_id", sign * lane);
         return;
     }
     let (sorted, lane) = spi::as_owner(trigger, || lane_of(required, project));
     row.set(c"required_capabilities", sorted);
-    row.set(c"lane_id", lane);
+    row.set(c"lane_id", sign * lane);
 }
 
 fn general_lane(project: Uuid) -> Option<i32> {

@@ -7,11 +7,11 @@ use devart_core::claim_round::{Start, Tally};
 use devart_core::cursor::{Position, Queue};
 use pgrx::datum::Uuid;
 
-use super::batch;
 use super::claimed::{Claimed, ClaimedTask, claimed_columns};
 use super::fail_unclaimable::{self, Handed};
 use super::queue::{self, Picked, Search};
 use super::worker::Worker;
+use super::{batch, concurrency_keys};
 use crate::money::deferrals;
 use crate::pg::spi::{Session, statement};
 use crate::row_reader::RowReader;
@@ -66,7 +66,7 @@ impl<'a> Round<'a> {
         start: &dyn Fn(Queue) -> Position,
     ) -> bool {
         let deferrals = deferrals::current();
-        let picks = queue::pick(
+        let mut picks = queue::pick(
             session,
             &Search {
                 lanes: &worker.lanes,
@@ -80,12 +80,25 @@ impl<'a> Round<'a> {
                 stopped_lines: &self.stopped_lines,
             },
         );
+        let is_overtaken = picks.overtaken && picks.tasks.is_empty();
+        // First, so that the queue of a key cannot park a task that was picked.
+        picks.tasks.retain(|pick| self.admit(session, pick));
         self.defer(session, &picks.deferred);
-        if picks.overtaken && picks.tasks.is_empty() {
+        if is_overtaken {
             return self.tally.after_overtaken();
         }
         self.hand_out(session, worker, &picks.tasks);
         self.tally.after_look()
+    }
+
+    /// Whether the task has no concurrency key, or has now taken a slot of it.
+    fn admit(&mut self, session: &Session, pick: &Picked) -> bool {
+        let may_start =
+            !pick.has_concurrency_key || concurrency_keys::take_slot(session, pick.task_id);
+        if !may_start {
+            self.tally.set_aside();
+        }
+        may_start
     }
 
     /// Takes tasks out of their queues until their services serve again.
@@ -134,6 +147,8 @@ impl<'a> Round<'a> {
         let handed = fail_unclaimable::hand_out(session, &task, worker.agent_id, may_wait);
         if !matches!(handed, Handed::Back) {
             self.taken.push((pick.queue, pick.ready_at));
+        } else if pick.has_concurrency_key {
+            concurrency_keys::return_slot(session, pick.task_id, may_wait);
         }
         self.count(&task, &handed);
         if let Handed::Out(hold_id) = handed {

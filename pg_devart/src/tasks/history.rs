@@ -14,7 +14,10 @@ use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
 use super::events::{self, Event};
-use super::{batch, dependents, finished, next_mover, reports, runs, sandboxes, trust, waits};
+use super::{
+    batch, concurrency_keys, dependents, finished, next_mover, reports, runs, sandboxes, trust,
+    waits,
+};
 use crate::direct_writes;
 use crate::money::retried;
 use crate::pg::labels::Label;
@@ -100,6 +103,7 @@ mod devart_private {
                 spi::connect(|session| follow_up(session, &old, &new, (from, to)));
             });
         }
+        follow_key(trigger, &old, &new, (from, to));
         Ok(None)
     }
 
@@ -113,23 +117,53 @@ mod devart_private {
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
         spi::as_owner(trigger, || {
-            let (tasks, children) = begin_history(trigger);
+            let (tasks, children, with_key) = begin_history(trigger);
             spi::connect(|session| {
                 begin_lines(session, children);
                 follow_up_on_new(session, trigger, &tasks);
+                concurrency_keys::enter(session, with_key);
             });
         });
         Ok(None)
     }
 }
 
-/// Gives the new tasks, and the ids of those that have a parent.
-fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>) {
+/// Updates the queue of the task's concurrency key, and announces a task that this queue offers.
+fn follow_key(trigger: &PgTrigger, old: &NewRow, new: &NewRow, change: (TaskStatus, TaskStatus)) {
+    let is_direct = !new.is_written_by_owner();
+    if is_direct {
+        concurrency_keys::check_direct_update(old, new);
+    } else if change.1 == TaskStatus::InProgress {
+        // The claim has taken the slot.
+        return;
+    }
+    if !concurrency_keys::has_key(new) {
+        return;
+    }
+    let is_offered = concurrency_keys::is_parked(old) && !concurrency_keys::is_parked(new);
+    spi::as_owner(trigger, || {
+        spi::connect(|session| {
+            if is_offered {
+                wake::wake("tasks");
+                send(session, Message::Invite, new.required(c"id"));
+            }
+            concurrency_keys::follow(session, old, new, change, is_direct);
+        });
+    });
+}
+
+/// Gives the new tasks, the ids of those with a parent, and of those with a concurrency key.
+fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>, Vec<Uuid>) {
+    let keys_exist = concurrency_keys::exist();
+    let with_key = RefCell::new(Vec::<Uuid>::new());
     let children = RefCell::new(Vec::new());
     let tasks = transition::read_new(trigger, |row| {
         if row.get::<Uuid>(c"parent_task_id").is_some() {
             let id = row.required(c"id");
             children.borrow_mut().push(id);
+        }
+        if keys_exist && row.get::<String>(c"concurrency_key").is_some() {
+            with_key.borrow_mut().push(row.required(c"id"));
         }
         let status: Label = row.required(c"status");
         let lease = || row.get(c"lease_token").zip(row.get(c"lease_expires_at"));
@@ -145,7 +179,7 @@ fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>) {
         }
     });
     events::append(&tasks);
-    (tasks, children.into_inner())
+    (tasks, children.into_inner(), with_key.into_inner())
 }
 
 /// Notes from whom new tasks descend, whose budgets apply to them, too

@@ -7,6 +7,7 @@ mod claim_replay;
 mod claim_round;
 mod claimed;
 mod complete;
+mod concurrency_keys;
 mod concurrency_limit;
 mod cursors;
 mod declined;

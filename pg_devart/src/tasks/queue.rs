@@ -12,7 +12,7 @@ use pgrx::prelude::*;
 
 use super::passed_over::{self, DeferredWalk};
 use super::runs::Over;
-use super::trust;
+use super::{concurrency_keys, trust};
 use crate::money::deferrals::Deferrals;
 use crate::pg::clock;
 use crate::pg::index::{Found, Index, Key, Locked, Purpose, Scan};
@@ -65,6 +65,7 @@ pub struct Picked {
     /// Its `ctid`.
     pub place: pg_sys::ItemPointerData,
     pub trust: TaskTrust,
+    pub has_concurrency_key: bool,
     pub queue: Queue,
     pub ready_at: Position,
 }
@@ -226,6 +227,7 @@ fn take_from_queue(
                     task_id: found.required(c"id"),
                     place: found.place(),
                     trust: trust::of_found(&found),
+                    has_concurrency_key: concurrency_keys::found_has_key(&found),
                     queue,
                     ready_at: ready_at(&found),
                 },

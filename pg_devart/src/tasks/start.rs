@@ -7,7 +7,7 @@ use pgrx::prelude::*;
 use super::claimed::{self, Claimed, ClaimedTask, claimed_columns, hands_out_tasks};
 use super::fail_unclaimable::{self, Handed};
 use super::worker::{self, Worker};
-use super::{claim_replay, concurrency_limit, declined, trust};
+use super::{claim_replay, concurrency_keys, concurrency_limit, declined, trust};
 use crate::caller;
 use crate::error::given;
 use crate::pg::raw_json::RawJsonb;
@@ -58,6 +58,10 @@ hands_out_tasks! {
             if room.tasks == 0 || declined::keeps(session, agent_id, task_id) {
                 return Ok(None);
             }
+            let has_key = concurrency_keys::task_has_key(session, task_id);
+            if has_key && !take_slot(session, &worker, task_id) {
+                return Ok(None);
+            }
             let started = START.with(|statement| {
                 let rows = statement.rows(
                     session,
@@ -69,8 +73,11 @@ hands_out_tasks! {
                         claim_key.into(),
                     ],
                 );
+                if has_key && rows.is_empty() {
+                    concurrency_keys::return_slot(session, task_id, false);
+                }
                 let started = Claimed::read(&mut RowReader::of(&rows.first()?));
-                hand_out(session, started, agent_id)
+                hand_out(session, started, agent_id, has_key)
             });
             if let Some(task) = &started {
                 stops::began(claimed::work(&worker, task), &worker.stops);
@@ -79,6 +86,11 @@ hands_out_tasks! {
         })?;
         Ok(TableIterator::new(started))
     }
+}
+
+fn take_slot(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
+    concurrency_keys::lock_offered(session, task_id, &worker.lanes)
+        && concurrency_keys::take_slot(session, task_id)
 }
 
 /// Whether this task may not begin. Locked, if anything is stopped: what it belongs to stays so.
@@ -99,11 +111,20 @@ fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
 }
 
 /// `None` when the task's money was refused, or when it cannot be handed out.
-fn hand_out(session: &Session, started: Claimed, agent_id: Uuid) -> Option<ClaimedTask> {
+fn hand_out(
+    session: &Session,
+    started: Claimed,
+    agent_id: Uuid,
+    has_key: bool,
+) -> Option<ClaimedTask> {
     match fail_unclaimable::hand_out(session, &started, agent_id, true) {
         Handed::Out(hold_id) => {
             let trust = trust::of(session, started.task_id);
             Some(started.handed_out(trust, hold_id))
+        }
+        Handed::Back if has_key => {
+            concurrency_keys::return_slot(session, started.task_id, true);
+            None
         }
         Handed::Parked | Handed::Back | Handed::Aside => None,
     }

@@ -7,7 +7,8 @@
 comment on function devart.create_task is
     'Creates a task and returns its row. Without a priority it inherits its parent''s, or is '
     'MEDIUM. timeout_seconds limits each attempt. The same idempotency_key returns the first '
-    'task, or raises 23505 if the other arguments differ.';
+    'task, or raises 23505 if the other arguments differ. At most concurrency_limit tasks with '
+    'the same concurrency_key run at once.';
 comment on function devart.create_tasks is
     'Creates tasks from a JSON array and returns their ids in order. Each element takes the '
     'arguments of create_task, except depends_on and needs_approval.';

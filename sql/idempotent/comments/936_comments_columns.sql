@@ -118,6 +118,10 @@ comment on column devart.tasks.needs_approval is
     'Whether its current content must be approved before it runs.';
 comment on column devart.tasks.open_dependencies is
     'The number of unfinished dependencies.';
+comment on column devart.tasks.concurrency_key is
+    'Tasks of a project that have the same key share a limit on how many run at once.';
+comment on column devart.tasks.concurrency_limit is
+    'The task starts only while fewer tasks of its concurrency key are running.';
 comment on column devart.tasks.replay_of is
     'The task that this one copies, which may have been deleted.';
 comment on column devart.tasks.repository is

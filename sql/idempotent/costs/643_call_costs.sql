@@ -31,7 +31,7 @@ begin
     insert into devart_private.call_cost_days as d
     select
         c.service_id, c.day, coalesce(t.template_id, '00000000-0000-0000-0000-000000000000'),
-        coalesce(t.lane_id, 0),
+        coalesce(abs(t.lane_id), 0),
         case when c.cost_usd > 0 then round(ln(c.cost_usd::float8) / ln(1.01::float8))
             else -9999 end,
         sum(c.calls), max(c.cost_usd)
@@ -82,7 +82,7 @@ begin
         return;
     end if;
     return query
-    select t.template_id, t.lane_id, c.cost_usd, 1::bigint
+    select t.template_id, abs(t.lane_id), c.cost_usd, 1::bigint
     from (
         select (array_agg(c.task_id))[1] as task_id, greatest(sum(c.amount_usd), 0) as cost_usd
         from devart.charges c

@@ -13,7 +13,7 @@ begin
     select k.kind
     from devart.tasks t
     cross join lateral (
-        values ('template ' || t.template_id), ('lane ' || t.lane_id)) as k (kind)
+        values ('template ' || t.template_id), ('lane ' || abs(t.lane_id))) as k (kind)
     where t.id = p_task_id and k.kind is not null;
     if not found then
         return next '';

@@ -31,6 +31,12 @@ set search_path = pg_catalog, pg_temp as $$
             end) k (kind)
         where e.task_id = p_task_id and k.kind is not null
           and devart_private.topics_at(e.at) ? 'rabbitmq.task'
+          -- A task with a concurrency key is announced only when the key has a slot for it.
+          and not exists (
+              select from devart.tasks t
+              where t.id = p_task_id and t.concurrency_key is not null and (
+                  k.kind = 'delay'
+                  or k.kind = 'invite' and t.lane_id < 0 and t.attempt = e.attempt))
         order by e.id desc limit 50
     ), next as materialized (
         select o.payload, o.created_at from devart_private.outbox o

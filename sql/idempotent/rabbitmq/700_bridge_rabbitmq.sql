@@ -79,6 +79,8 @@ begin
         'trust', t.trust)
     from unnest(p_task_ids) with ordinality as u (task_id, place)
     join devart.tasks t on t.id = u.task_id
+    -- A task with a concurrency key is announced when the key has a slot for it.
+    where t.lane_id > 0 or p_kind = 'dead'
     order by u.place;
     if found then
         perform devart_private.wake('rabbitmq.task');

@@ -330,7 +330,7 @@ $$;
 -- movers, those who can move it on, ten at most, each with its kind: agent, task, event, time,
 -- money, people; stops: what people stopped or paused it by; trust: whether strangers may have
 -- written what it says. approval_id, when people are asked; starved_since, when no living agent can
--- take it.
+-- take it; concurrency, for an unfinished task with a concurrency key.
 -- Errors: P0002 no such task, 42501.
 create or replace function devart.why(task_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -349,6 +349,10 @@ begin
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING' then devart_private.why_waiting(v_task)
         else devart_private.why_ended(v_task) end;
+    if v_task.concurrency_key is not null
+       and v_task.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then
+        v_why := v_why || devart_private.why_concurrency(v_task);
+    end if;
     v_stops := case when v_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then

@@ -75,7 +75,7 @@ begin
     select t.id, t.ready_at, 'its queue (lane) no longer exists'
     from devart_private.lanes_with_waiting_tasks() q
     join devart.tasks t on t.lane_id = q and t.status = 'TODO'
-    where not exists (select from devart_private.lanes l where l.id = q);
+    where not exists (select from devart_private.lanes l where l.id = abs(q));
 end
 $$;
 

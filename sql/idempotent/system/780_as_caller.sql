@@ -13,12 +13,16 @@
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
     run_at timestamptz, max_retries int, estimated_cost_usd numeric, depends_on uuid[],
     needs_approval boolean,
-    traceparent text, idempotency_key text, timeout_seconds int
+    traceparent text, idempotency_key text, timeout_seconds int,
+    concurrency_key text default null, concurrency_limit int default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -31,7 +35,8 @@ begin
         required_capabilities => required_capabilities, run_at => run_at,
         max_retries => max_retries, estimated_cost_usd => estimated_cost_usd,
         depends_on => depends_on, needs_approval => needs_approval, traceparent => traceparent,
-        idempotency_key => idempotency_key, timeout_seconds => timeout_seconds);
+        idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
+        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit);
 end
 $$;
 

@@ -98,6 +98,7 @@ end
 $$;
 
 -- The lanes in which tasks wait: one probe of the index for each, however many tasks there are.
+-- An id is negated for tasks that wait for a slot of their concurrency key.
 create or replace function devart_private.lanes_with_waiting_tasks()
 returns setof int language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -125,7 +126,7 @@ begin
     from devart.tasks t where t.id = any (p_ids)
     on conflict do nothing;
     update devart.tasks t
-    set lane_id = devart_private.lane_of(
+    set lane_id = case when t.lane_id < 0 then -1 else 1 end * devart_private.lane_of(
         devart_private.canonical_capabilities(t.required_capabilities),
         p_project_id => t.project_id)
     where t.id = any (p_ids);
@@ -228,14 +229,14 @@ begin
     v_waiting := array(select devart_private.lanes_with_waiting_tasks());
     v_lost := array(
         select w from unnest(v_waiting) w
-        where not exists (select from devart_private.lanes l where l.id = w));
+        where not exists (select from devart_private.lanes l where l.id = abs(w)));
     if v_lost <> '{}' then
         perform devart_private.give_lanes_again(v_lost, 1000);
     end if;
     perform devart_private.note_starved_lanes(v_waiting);
     update devart_private.lanes l set used_at = now()
     where l.used_at < now() - interval '1 hour'
-      and (l.id = any (v_waiting)
+      and (l.id = any (v_waiting) or -l.id = any (v_waiting)
            or l.id in (select t.lane_id from devart.tasks t where t.status = 'IN_PROGRESS'));
     delete from devart_private.lanes l
     where l.id in (

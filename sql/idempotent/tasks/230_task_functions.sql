@@ -4,14 +4,18 @@
 -- Only the previous create_task needed it (0662_task_projects.sql).
 drop index if exists devart.tasks_previous_key_idx;
 
--- Its form without timeout_seconds, beside which calls would be ambiguous.
+-- Its earlier forms, beside which calls would be ambiguous.
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
 -- timeout_seconds: how long an attempt may run, whatever its heartbeats say; null for no limit.
+-- concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
 -- The same idempotency_key from the same caller gives the task that it made the first time, for as
 -- long as there is that task. Of a child that an agent makes, also to another agent in a later
 -- attempt at its parent. With a token for one task, keys are the task's, and stored behind its id.
@@ -35,7 +39,9 @@ create or replace function devart.create_task(
     needs_approval boolean default false,
     idempotency_key text default null,
     traceparent text default null,
-    timeout_seconds int default null
+    timeout_seconds int default null,
+    concurrency_key text default null,
+    concurrency_limit int default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -71,7 +77,7 @@ begin
         insert into devart.tasks as t (
             title, description, priority, payload, parent_task_id, service_id,
             required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, request_digest, status
+            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit, status
         ) values (
             create_task.title, create_task.description, create_task.priority,
             coalesce(create_task.payload, '{}'), create_task.parent_task_id,
@@ -79,6 +85,7 @@ begin
             create_task.run_at, coalesce(create_task.max_retries, 3),
             create_task.estimated_cost_usd, v_key, create_task.traceparent,
             create_task.timeout_seconds, v_digest,
+            create_task.concurrency_key, create_task.concurrency_limit,
             case
                 when create_task.needs_approval then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
@@ -108,7 +115,12 @@ begin
         -- One from before there were digests tells only its title.
         if v_task.id is null or v_task.title operator(pg_catalog.<>) create_task.title
            and v_task.request_digest is null
-           or v_task.request_digest operator(pg_catalog.<>) v_digest then
+           or v_task.request_digest operator(pg_catalog.<>) v_digest
+           -- Arrays compare nulls as equal.
+           or array[v_task.concurrency_key] operator(pg_catalog.<>)
+               array[create_task.concurrency_key]
+           or coalesce(v_task.concurrency_limit, 1) operator(pg_catalog.<>)
+               coalesce(create_task.concurrency_limit, 1) then
             raise exception 'idempotency_key was used for another task'
                 using errcode = '23505', detail = '{"field": "idempotency_key"}';
         end if;
@@ -176,7 +188,7 @@ declare
     v_members constant text[] := array[
         'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
         'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
-        'traceparent', 'timeout_seconds'];
+        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit'];
     v_problem text;
     v_task record;
     v_ids uuid[];
@@ -226,7 +238,8 @@ begin
                         title text, description text, priority devart.task_priority, payload jsonb,
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
-                        idempotency_key text, traceparent text, timeout_seconds int
+                        idempotency_key text, traceparent text, timeout_seconds int,
+                        concurrency_key text, concurrency_limit int
                     )) with ordinality r
                     order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
@@ -236,7 +249,9 @@ begin
                         v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
                         idempotency_key => v_task.idempotency_key,
                         traceparent => v_task.traceparent,
-                        timeout_seconds => v_task.timeout_seconds) c);
+                        timeout_seconds => v_task.timeout_seconds,
+                        concurrency_key => v_task.concurrency_key,
+                        concurrency_limit => v_task.concurrency_limit) c);
                 end loop;
                 exit;
             -- Another batch has the same keys in another order. This one gives way and goes by
@@ -254,17 +269,20 @@ begin
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
-        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds, project_id
+        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds,
+        concurrency_key, concurrency_limit, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds, (select devart.current_project()) -- The default would run for each row.
+        n.timeout_seconds, n.concurrency_key, n.concurrency_limit,
+        (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
-        max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int
+        max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int,
+        concurrency_key text, concurrency_limit int
     )
     returning t.id;
 end

@@ -27,13 +27,13 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
     )
     select
         o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
         o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
-        o.project_id
+        o.project_id, o.concurrency_key, o.concurrency_limit
     from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id

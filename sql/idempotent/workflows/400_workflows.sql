@@ -101,14 +101,14 @@ begin
         required_capabilities, service_id, estimated_cost_usd, depends_on, condition, when_unmet,
         for_each, max_items, max_parallel, min_success, needs_approval, max_retries,
         timeout_seconds, when_exhausted, compensate_with, position, level, predecessors,
-        successors, reads, compensates)
+        successors, reads, compensates, concurrency_key, concurrency_limit)
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
         ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
         t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
         t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates
+        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key, t.concurrency_limit
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -116,7 +116,8 @@ begin
         depends_on text[], condition text, when_unmet text, for_each text, max_items int,
         max_parallel int, min_success int, needs_approval boolean, max_retries int,
         timeout_seconds int, when_exhausted text, compensate_with text, "position" int, level int,
-        predecessors int, successors int[], reads int[], compensates boolean);
+        predecessors int, successors int[], reads int[], compensates boolean,
+        concurrency_key text, concurrency_limit int);
 end
 $$;
 

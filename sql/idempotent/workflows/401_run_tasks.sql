@@ -158,6 +158,29 @@ begin
 end
 $$;
 
+-- The concurrency keys of a template's tasks, as a JSON array. A key is rendered as a description
+-- is. Errors: 22023.
+create or replace function devart_private.render_concurrency_keys(
+    p_template devart.task_templates, p_context jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_keys jsonb;
+    v_problem text;
+begin
+    select jsonb_agg(p.description order by p.item_index), min(p.reason) into v_keys, v_problem
+    from devart_private.plan_tasks(jsonb_build_object(
+        'title_template', '', 'description_template', p_template.concurrency_key,
+        'for_each', p_template.for_each, 'max_items', p_template.max_items), p_context) p;
+    if v_problem is not null then
+        perform devart_private.refuse_argument(
+            'concurrency_key', regexp_replace(v_problem, '^description_template ', ''));
+    end if;
+    return v_keys;
+end
+$$;
+
 -- Makes the tasks of a template whose turn has come; in a run that is retried it may have some.
 -- What became of it: waits (there are tasks), done (an empty list), later (somebody has some of
 -- them locked), unmet or failed, with the reason.
@@ -192,7 +215,7 @@ begin
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
             timeout_seconds, workflow_run_id, template_id, created_by, trust, repository,
-            project_id)
+            project_id, concurrency_key, concurrency_limit)
         select
             p.title, p.description, p.payload, p.item_index,
             -- Until one of those before it ends (release_next).
@@ -203,7 +226,11 @@ begin
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
             p_run.id, p_template.id,
             -- Not the agent that ends the task before it, whose matter this is not.
-            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id,
+            case when p_template.concurrency_key is not null then (
+                select devart_private.render_concurrency_keys(p_template, v_from.context)
+            ) ->> coalesce(p.item_index, 0) end,
+            p_template.concurrency_limit
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )

@@ -37,6 +37,7 @@ enum Scenario {
     LongTransaction,
     Lists,
     Projects,
+    Concurrency,
     Pickup,
     Realtime,
     Console,
@@ -149,6 +150,9 @@ async fn main() -> Result<()> {
     }
     if chosen(Scenario::Projects) {
         scenarios::projects::run(&cluster, arguments.rows, &mut report).await?;
+    }
+    if chosen(Scenario::Concurrency) {
+        scenarios::concurrency::run(&cluster, arguments.seconds, &mut report).await?;
     }
     if chosen(Scenario::Year) {
         scenarios::year::run(&cluster, arguments.rows, &mut report)?;

@@ -106,6 +106,7 @@ fn numbers(templates: &[Template]) -> Result<BTreeMap<String, usize>, ArgumentEr
     for (number, template) in templates.iter().enumerate() {
         check_key(number, &template.key)?;
         check_values(template)?;
+        check_concurrency(template)?;
         if numbers.insert(template.key.clone(), number).is_some() {
             return Err(mistake(&template.key, "key", "is used twice"));
         }
@@ -181,6 +182,20 @@ fn check_values(template: &Template) -> Result<(), ArgumentError> {
         }
     }
     Ok(())
+}
+
+fn check_concurrency(template: &Template) -> Result<(), ArgumentError> {
+    let refuse = |part: &str, problem: &str| Err(mistake(&template.key, part, problem));
+    match (&template.concurrency_key, template.concurrency_limit) {
+        (None, Some(_)) => refuse("concurrency_limit", "requires a concurrency_key"),
+        (Some(key), _) if !(1..=200).contains(&key.chars().count()) => {
+            refuse("concurrency_key", "must be 1 to 200 characters long")
+        }
+        (_, Some(limit)) if !(1..=10_000).contains(&limit) => {
+            refuse("concurrency_limit", "must be 1 to 10000")
+        }
+        _ => Ok(()),
+    }
 }
 
 /// What each template comes after, by number. One that compensates comes after the one that failed.
@@ -307,6 +322,9 @@ fn check_texts(
             .iter()
             .map(|text| ("description_template", &**text)),
     );
+    if let Some(key) = &template.concurrency_key {
+        texts.push(("concurrency_key", key.as_str()));
+    }
     collect_strings(&template.payload_template, &mut texts);
     for (part, text) in texts {
         let told = |error: template::TemplateError| {

@@ -48,6 +48,9 @@ pub struct Template {
     #[serde(default = "three")]
     pub max_retries: i64,
     pub timeout_seconds: Option<i64>,
+    /// May contain placeholders.
+    pub concurrency_key: Option<String>,
+    pub concurrency_limit: Option<i64>,
     #[serde(default = "fail_run", alias = "on_failure")]
     pub when_exhausted: String,
     /// With `when_exhausted: compensate`: the key of the template that runs then.

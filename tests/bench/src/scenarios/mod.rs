@@ -3,6 +3,7 @@
 pub mod backlog;
 pub mod bridge;
 pub mod budget;
+pub mod concurrency;
 pub mod console;
 pub mod costly;
 pub mod create;

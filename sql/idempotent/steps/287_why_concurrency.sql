@@ -1,0 +1,49 @@
+-- What devart.why says about a task's concurrency key.
+
+-- Up to ten tasks of a key that the caller may see: those that run, or those that are offered.
+create or replace function devart_private.tasks_of_key(p_key_id uuid, p_are_running boolean)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_agg(
+        jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status) order by t.id), '[]')
+    from devart.tasks t
+    where t.id = any (array(
+        select q.task_id from devart_private.key_queue q
+        where not q.is_parked and q.key_id = p_key_id and not q.is_passed
+          and (q.lane_id = 0) = p_are_running and devart_private.may_see_task(q.task_id)
+        limit 10))
+$$;
+
+-- The member concurrency of why's answer, and the reason if the task waits for a slot.
+create or replace function devart_private.why_concurrency(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key_id uuid := devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key);
+    v_limit int := coalesce(p_task.concurrency_limit, 1);
+    v_holders jsonb := devart_private.tasks_of_key(v_key_id, true);
+    v_running int := (
+        select count(*) from devart_private.key_queue q
+        where not q.is_parked and q.key_id = v_key_id and q.lane_id = 0 and not q.is_passed);
+    v_entry devart_private.key_queue := (
+        select q from devart_private.key_queue q where q.task_id = p_task.id);
+    v_waits boolean := p_task.status = 'TODO'
+        and (v_running >= v_limit or v_entry.is_parked and not v_entry.is_passed);
+    v_why jsonb := jsonb_build_object('concurrency', jsonb_build_object(
+        'key', p_task.concurrency_key, 'limit', v_limit, 'running', v_running,
+        'waiting', v_waits, 'holders', v_holders));
+begin
+    if v_waits is not true then
+        return v_why;
+    end if;
+    return v_why || jsonb_build_object(
+        'since', v_entry.ready_at, 'until', null,
+        'movers', devart_private.movers('task', case
+            when v_running > 0 then v_holders
+            else devart_private.tasks_of_key(v_key_id, false) end),
+        'why', format(
+            'Waiting for a slot of the concurrency key %s: %s running, limit %s.%s',
+            to_json(p_task.concurrency_key), v_running, v_limit,
+            case when v_running < v_limit then ' Other tasks are ahead of it.' end));
+end
+$$;
