@@ -41,6 +41,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.budget_windows devart.budgets devart.charges devart.events
          devart.expected_hours devart.github_rules devart.holds devart.knowledge_backlog devart.knowledge_base
          devart.marketplace devart.marketplace_items devart.queue_depth devart.run_nodes devart.sandbox_uses devart.schedule_starts devart.schedules
+         devart.model_deployments devart.deployment_status
          devart.model_calls devart.model_catalog devart.model_status devart.models
          devart.gateway_keys devart.gateways devart.model_health
          devart.service_accounts devart.service_prices devart.service_registry
@@ -134,6 +135,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.correct_charge devart.correct_service_price devart.defer_service
+         devart.add_model_deployment devart.remove_model_deployment
          devart.add_model devart.remove_model devart.test_model devart.update_model_prices
          devart.delete_budget devart.end_service_price devart.increase_budget
          devart.set_member_budget devart.share_service

@@ -72,6 +72,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::prices::router())
         .merge(routes::budgets::router())
         .merge(routes::gateway::router())
+        .merge(routes::deployments::router())
         .merge(routes::gateway_keys::router())
         .merge(routes::model_calls::router())
         .merge(routes::marketplace::router())

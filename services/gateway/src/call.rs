@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use rust_decimal::Decimal;
 use uuid::Uuid;
 
+use crate::conversation::Conversation;
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
 use crate::refusal::Refusal;
@@ -45,10 +46,15 @@ impl Call {
                     break failure.unwrap_or_else(|| error.respond(self.request.route));
                 }
             };
-            failed.push(admission.service_id);
+            failed.push(admission.deployment_id);
+// A test calls each deployment, and ends at the first that fails.
+let is_test = self.test_of.is_some();
+let tests_another = is_test && admission.has_alternative;
             let held = Held::new(&gateway, &self.request, admission);
             match relay::relay(&self, held, &mut client).await {
+Relayed::Whole(response) if tests_another && response.status().is_success() => (),
                 Relayed::Whole(response) => break response,
+Relayed::TryFallback(response) if is_test => break response,
                 Relayed::Stream(response, stream) => {
                     // If the client is gone, the stream finds its channel closed.
                     let _ = client.send(response);
@@ -71,11 +77,12 @@ impl Call {
         failed: &[Uuid],
         client: &Client,
     ) -> sqlx::Result<Verdict> {
+        let conversation = Conversation::of(&self.request, self.caller.task_id.is_some());
         let (store, mut pause) = (&gateway.store, FIRST_PAUSE);
         let mut until = Instant::now() + gateway.hold_wait;
         loop {
             let may_wait = Instant::now() < until;
-            let begun = store.begin(self, digest, failed, may_wait);
+            let begun = store.begin(self, digest, &conversation, failed, may_wait);
             let verdict = begun.await?;
             match verdict {
                 Verdict::WaitForHolds => (),

@@ -8,8 +8,9 @@ use secrecy::SecretString;
 
 /// Serves OpenAI's and Anthropic's APIs, and meters each call against budgets.
 ///
-/// Providers come from the environment: GATEWAY_PROVIDER_<NAME>_URL, _KEY and _KIND (openai or
-/// anthropic). OPENAI_API_KEY and ANTHROPIC_API_KEY alone give the providers openai and anthropic.
+/// Providers come from the environment: GATEWAY_PROVIDER_<NAME>_URL, _KEY or _KEY_FILE, and _KIND
+/// (openai or anthropic). OPENAI_API_KEY and ANTHROPIC_API_KEY alone give the providers openai and
+/// anthropic.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-gateway", version)]
 #[allow(rustdoc::invalid_html_tags)]

@@ -3,6 +3,7 @@
 use devart_core::status::ModelCallOutcome;
 use rust_decimal::Decimal;
 use serde::Serialize;
+use uuid::Uuid;
 
 use crate::usage::Usage;
 
@@ -34,6 +35,11 @@ pub struct Ending {
     pub status_code: Option<u16>,
     pub error: Option<String>,
     pub defer_seconds: Option<f64>,
+    /// The seconds that the provider asked to wait, whatever the status.
+    pub retry_after: Option<f64>,
+    pub pin: Option<Uuid>,
+    /// Of the id that a later request can give as `previous_response_id`.
+    pub response_digest: Option<Uuid>,
     pub first_byte_ms: Option<u32>,
     pub duration_ms: u32,
 }

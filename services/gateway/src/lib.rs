@@ -10,6 +10,7 @@
 mod call;
 mod chain;
 pub mod config;
+mod conversation;
 mod credential;
 mod ending;
 mod endpoint;
@@ -17,6 +18,7 @@ mod error;
 mod estimate;
 mod in_flight;
 mod incoming;
+mod key_file;
 mod observe;
 pub mod providers;
 mod refusal;
@@ -78,6 +80,7 @@ pub async fn serve(
     let options = db::connect_options(url, "devart-gateway", &config.pool)
         .context("GATEWAY_DATABASE_URL is not a usable database URL")?;
     let pool = db::lazy_pool(options, &config.pool);
+    providers.read_key_files().await;
     let gateway = Arc::new(Gateway {
         store: Store::new(pool.clone(), &providers, config.hold_seconds),
         providers,

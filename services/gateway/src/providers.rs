@@ -7,7 +7,7 @@ use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue};
 use devart_kit::http_client;
 use reqwest::{Client, Proxy, Response, Url};
@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::endpoint::Endpoint;
+use crate::key_file::KeyFile;
 
 const PREFIX: &str = "GATEWAY_PROVIDER_";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -57,6 +58,8 @@ pub(crate) struct Provider {
     /// Up to and including the API version.
     base: Url,
     key: Option<SecretString>,
+    /// Takes precedence over `key`.
+    key_file: Option<KeyFile>,
     client: Client,
     /// The models for which it has refused `stream_options`.
     without_stream_options: RwLock<BTreeSet<String>>,
@@ -83,7 +86,8 @@ impl Providers {
         for variable in environment.keys().filter_map(|it| it.strip_prefix(PREFIX)) {
             match variable.rsplit_once('_') {
                 Some((name, "URL" | "KEY" | "KIND")) => names.insert(name),
-                _ => bail!("{PREFIX}{variable} is unknown: it must end in _URL, _KEY or _KIND"),
+_ if variable.ends_with("_KEY_FILE") => names.insert(variable.trim_end_matches("_KEY_FILE")),
+                _ => bail!("{PREFIX}{variable} is unknown: it must end in _URL, _KEY, _KEY_FILE or _KIND"),
             };
         }
         let providers = names.into_iter().map(|name| {
@@ -91,6 +95,15 @@ impl Providers {
             Ok((provider.name.clone(), provider))
         });
         providers.collect::<anyhow::Result<_>>().map(Self)
+    }
+
+    /// Logs the key files that are unusable. The program that writes one may not have started yet.
+    pub(crate) async fn read_key_files(&self) {
+        for provider in self.0.values() {
+            if let Some(file) = &provider.key_file {
+                let _ = file.key().await;
+            }
+        }
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<&Provider> {
@@ -115,7 +128,7 @@ impl Providers {
             };
             (
                 it.name.clone(),
-                json!({"kind": kind, "has_key": it.key.is_some()}),
+                json!({"kind": kind, "has_key": it.key.is_some() || it.key_file.is_some()}),
             )
         };
         self.0.values().map(summary).collect()
@@ -138,7 +151,7 @@ fn add_vendors(environment: &mut Environment) {
         }
         // One of devart's own keys is there for a client of the gateway.
         let is_vendors = |key: &&String| !matches!(key.get(..4), Some("dva_" | "dvg_" | "dvk_"));
-        if environment.contains_key(&key) {
+        if environment.contains_key(&key) || environment.contains_key(&format!("{key}_FILE")) {
             environment.insert(url, default_url.to_owned());
         } else if let Some(value) = environment.get(key_variable).filter(is_vendors).cloned() {
             let base = environment.get(url_variable).cloned();
@@ -166,8 +179,11 @@ impl Provider {
             key.is_none_or(|key| key.bytes().all(|byte| byte.is_ascii_graphic())),
             "{PREFIX}{name}_KEY has a space or a character that is not ASCII"
         );
+let variable = format!("{PREFIX}{name}_KEY_FILE");
+let key_file = setting("KEY_FILE").map(|path| KeyFile::new(variable, path));
         Ok(Self {
             name: name.to_lowercase(),
+key_file,
             kind,
             client: client(&base, config)?,
             base,
@@ -221,6 +237,13 @@ impl Provider {
     /// What to tell a client when this provider responds 401.
     pub fn key_problem(&self) -> String {
         let (name, upper) = (&self.name, self.name.to_uppercase());
+        if let Some(file) = &self.key_file {
+            return format!(
+                "The provider {name} rejected the gateway's provider key. Your devart key is \
+                 valid. Renew the key in {}.",
+                file.variable
+            );
+        }
         let vendor = VENDORS.iter().find(|it| it.0 == upper);
         let vendor = vendor.map(|it| format!("{} or ", it.1)).unwrap_or_default();
         let problem = match self.key {
@@ -233,7 +256,28 @@ impl Provider {
         )
     }
 
-    /// Sends a request with this provider's key in place of the client's.
+    /// The headers with this provider's key. The error says why its key file gives none.
+    pub async fn authorize(&self, route: Endpoint, mut headers: HeaderMap) -> Result<HeaderMap, String> {
+        let key = match &self.key_file {
+            Some(file) => Some(file.key().await?),
+            None => self.key.clone(),
+        };
+        if let Some(key) = key.as_ref().map(ExposeSecret::expose_secret) {
+            let (name, value) = if key.starts_with("Bearer ") {
+                ("authorization", key.to_owned())
+            } else if self.is_anthropic() && route.is_anthropic() {
+                ("x-api-key", key.to_owned())
+            } else {
+                ("authorization", format!("Bearer {key}"))
+            };
+            let mut value = HeaderValue::try_from(value).expect("the key was checked when read");
+            value.set_sensitive(true);
+            headers.insert(name, value);
+        }
+        Ok(headers)
+    }
+
+    /// Sends a request with the headers that [`Self::authorize`] returned.
     pub async fn post(
         &self,
         route: Endpoint,
@@ -252,25 +296,19 @@ impl Provider {
             let version = HeaderValue::from_static(ANTHROPIC_VERSION);
             headers.entry("anthropic-version").or_insert(version);
         }
-        if let Some(key) = self.key.as_ref().map(ExposeSecret::expose_secret) {
-            let (name, value) = match is_native {
-                true => ("x-api-key", key.to_owned()),
-                false => (AUTHORIZATION.as_str(), format!("Bearer {key}")),
-            };
-            let mut value = HeaderValue::try_from(value).expect("the key was checked at start");
-            value.set_sensitive(true);
-            headers.insert(name, value);
-        }
         let request = self.client.post(url).headers(headers).body(body);
         request.send().await
     }
 
     /// The text without this provider's key, which some providers repeat in their errors.
     pub fn redact(&self, text: &str) -> String {
-        match self.key.as_ref().map(ExposeSecret::expose_secret) {
-            Some(key) if key.len() >= SHORTEST_SECRET => text.replace(key, "[redacted]"),
-            _ => text.to_owned(),
-        }
+        let recent = self.key_file.as_ref().map(KeyFile::recent_keys);
+        let keys = self.key.iter().chain(recent.iter().flatten());
+        let mut keys: Vec<&str> = keys.map(|it| it.expose_secret().trim_start_matches("Bearer ")).collect();
+        keys.retain(|it| it.len() >= SHORTEST_SECRET);
+        // A file that was read while it was written gave the beginning of a longer key.
+        keys.sort_by_key(|it| std::cmp::Reverse(it.len()));
+        keys.into_iter().fold(text.to_owned(), |text, key| text.replace(key, "[redacted]"))
     }
 }
 

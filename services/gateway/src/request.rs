@@ -198,11 +198,17 @@ impl ModelRequest {
         chain::short(hash)
     }
 
+    /// The items of the conversation. Empty if it is not a list.
+    pub fn messages(&self) -> Vec<&RawValue> {
+        let list = self.raw(self.route.conversation_member());
+        let messages = list.map(serde_json::from_str::<Vec<&RawValue>>);
+        messages.and_then(Result::ok).unwrap_or_default()
+    }
+
     /// The request as it is stored: its members other than the conversation, and the conversation.
     pub fn chains(&self) -> (Chain<'_>, Chain<'_>) {
         let list = self.route.conversation_member();
-        let messages = self.raw(list).map(serde_json::from_str::<Vec<&RawValue>>);
-        let messages = messages.and_then(Result::ok).unwrap_or_default();
+        let messages = self.messages();
         let (mut parts, mut rest) = (Vec::new(), String::new());
         for (name, raw) in self.all() {
             if STABLE.contains(&name) {

@@ -7,12 +7,13 @@ use rust_decimal::Decimal;
 use serde_json::Value;
 
 use crate::ending::{Ending, SUCCEEDED};
+use crate::endpoint::Endpoint;
 use crate::in_flight::Flight;
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::Admission;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
-use crate::{observe, wire};
+use crate::{conversation, observe, wire};
 
 /// How long a settlement is retried while the database is away. After that the hold is presumed
 /// spent.
@@ -70,6 +71,8 @@ impl Held {
             reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
             usage: Some(usage),
             estimated,
+pin: self.admission.pin,
+response_digest: match request.route { Endpoint::Responses => conversation::digest(&response["id"]), _ => None, },
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
             cut_by_cap: cap != request.cap && wire::reached_cap(response),

@@ -11,6 +11,7 @@ use sqlx::types::Json;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::conversation::Conversation;
 use crate::credential::Credential;
 use crate::ending::Ending;
 use crate::endpoint::Endpoint;
@@ -44,7 +45,11 @@ pub enum Verdict {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Admission {
     pub call_id: Uuid,
-    pub service_id: Uuid,
+    pub deployment_id: Uuid,
+    /// Another deployment of the model could take the call.
+    pub has_alternative: bool,
+    /// The conversation that stays on this deployment if the call succeeds.
+    pub pin: Option<Uuid>,
     pub model: String,
     pub provider: String,
     pub upstream: String,
@@ -97,18 +102,19 @@ impl Store {
         }
     }
 
-    /// `failed`: the models whose provider has failed for this request.
+    /// `failed`: the deployments that have been tried for this request.
     pub async fn begin(
         &self,
         call: &Call,
         digest: Option<Uuid>,
+        conversation: &Conversation,
         failed: &[Uuid],
         may_wait: bool,
     ) -> sqlx::Result<Verdict> {
         let (caller, request) = (&call.caller, &call.request);
         let options = json!({
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
-            "tags": call.tags,
+            "tags": call.tags, "conversation": conversation,
         });
         let answer: Value = sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)

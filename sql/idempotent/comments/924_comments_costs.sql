@@ -12,6 +12,11 @@ comment on function devart.update_model_prices is
     'catalog has newer entries to load first. For admins.';
 comment on function devart.remove_model is
     'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
+comment on function devart.add_model_deployment is
+    'Adds a provider that serves a model, or changes its weight. It shares the model''s name, '
+    'prices and budget. For admins.';
+comment on function devart.remove_model_deployment is
+    'Removes a deployment, unless it is its model''s only one. For admins.';
 comment on function devart.gateway_token is
     'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
 comment on function devart.model_call_bodies is

@@ -40,6 +40,8 @@ comment on view devart.marketplace is
     'The version of each marketplace item that is installed by default.';
 comment on table devart.marketplace_items is
     'Published versions of workflows and agents.';
+comment on view devart.deployment_status is
+    'The deployments of each model, with their weights, health and cool-downs.';
 comment on view devart.model_status is
     'Each model with its provider, health, budget and prices per million tokens.';
 comment on view devart.queue_depth is

@@ -181,10 +181,15 @@ begin
     perform devart_private.note_key_use(v_caller.key_id);
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
-            'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
-            'upstream', case when strpos(m.upstream, '*') > 0 then n.name else m.upstream end
+            'name', n.name, 'provider', d.provider, 'created_at', m.created_at,
+            'upstream', case when strpos(d.upstream, '*') > 0 then n.name else d.upstream end
         ) order by n.name), '[]')
         from devart.models m join devart.service_registry s on s.id = m.id
+        -- Tokens are counted at a deployment that works.
+        cross join lateral (
+            select o.provider, o.upstream from devart.model_deployments o where o.model_id = m.id
+            order by p_name is not null and coalesce(o.failures > 0, false),
+                (o.provider, o.upstream) <> (m.provider, m.upstream), o.failures limit 1) d
         cross join lateral (
             select coalesce(p_name, s.name) as name
             union

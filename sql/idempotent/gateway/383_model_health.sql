@@ -62,6 +62,12 @@ begin
         perform devart_private.refuse_argument(
             'model_id', format('%s is not the id of a model', test_model.model_id), 'P0002');
     end if;
+    v_error := coalesce(v_error, (
+        select format(
+            'The gateway has no provider named %s. Set GATEWAY_PROVIDER_%s_URL and restart the '
+            'gateway.', d.provider, upper(d.provider))
+        from devart.deployment_status d
+        where d.model_id = test_model.model_id and d.health = 'no_provider' limit 1));
     insert into devart.model_health as h (id, test_requested_at, test_result)
     values (test_model.model_id, now(), case when v_error is not null
         then jsonb_build_object('ok', false, 'error', v_error) end)
@@ -80,7 +86,12 @@ set search_path = pg_catalog, pg_temp as $$
     update devart.model_health h
     set test_result = jsonb_build_object(
         'ok', p_error is null, 'error', p_error, 'call_id', p_call_id) || coalesce((
-            select jsonb_build_object('cost_usd', c.cost_usd, 'duration_ms', c.duration_ms)
+            select jsonb_build_object(
+                'cost_usd', c.cost_usd, 'duration_ms', c.duration_ms,
+                'error', case when exists (
+                    select from devart.model_deployments d
+                    where d.model_id = p_model_id and d.id <> c.deployment_id)
+                    then format('Deployment %s: ', c.provider) else '' end || p_error)
             from devart.model_calls c where c.id = p_call_id), '{}')
     where h.id = p_model_id and h.test_started_at is not null
 $$;
@@ -116,10 +127,11 @@ declare
     v_is_test constant boolean := p_call.agent_id is null and p_call.key_id is null;
     v_model record;
 begin
-    select m.provider, h.is_working, f.failures into v_model
+    select coalesce(p_call.provider, m.provider) as provider, h.is_working, f.failures into v_model
     from devart.models m
     left join devart.model_health h on h.id = m.id
-    left join devart_private.provider_failures f on f.provider = m.provider
+    left join devart_private.provider_failures f
+        on f.provider = coalesce(p_call.provider, m.provider)
     where m.id = p_call.service_id;
     if not found then
         return;

@@ -115,7 +115,7 @@ create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
     for each statement execute function devart_private.forget_bodies_of_tasks();
 
 -- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
--- messages, and of calls older than retention_days_tasks. Returns how many.
+-- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
 create or replace function devart_private.forget_old_model_calls(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -149,6 +149,6 @@ begin
         where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
         order by o.id limit p_limit));
     get diagnostics v_calls = row_count;
-    return v_bodies + v_messages + v_calls;
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit);
 end
 $$;

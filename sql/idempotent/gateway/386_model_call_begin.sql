@@ -40,7 +40,14 @@ declare
         select from devart.model_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt
           and c.request_digest = p_call.request_digest
-          and c.outcome not in ('running', 'succeeded'));
+          and c.outcome not in ('running', 'succeeded')
+          -- The client never saw a failure after which another deployment took over.
+          and not exists (
+              select from devart.model_calls o
+              where o.task_id = c.task_id and o.attempt = c.attempt
+                and o.request_digest = c.request_digest and o.service_id = c.service_id
+                and o.deployment_id <> c.deployment_id and o.created_at > c.created_at
+                and o.outcome in ('running', 'succeeded')));
     v_original record;
     v_id uuid;
 begin
@@ -156,7 +163,9 @@ begin
         v_answer := v_answer || (
             select jsonb_build_object(
                 'reason', coalesce(s.deferred_reason, 'the provider asked to wait'),
-                'retry_after', ceil(extract(epoch from s.deferred_until - clock_timestamp())))
+                'retry_after', greatest(
+                    (v_answer ->> 'cooling_seconds')::numeric,
+                    ceil(extract(epoch from s.deferred_until - clock_timestamp()))))
             from devart.service_registry s where s.id = p_call.service_id);
         if p_call.task_id is not null then
             perform devart_private.record_unsent_call(
@@ -193,16 +202,70 @@ begin
 end
 $$;
 
+-- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
+-- Answers as hold_within_limits, or with the verdict wait_for_holds.
+create or replace function devart_private.hold_affordable_call(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
+    p_may_wait boolean, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- A call waits for open holds rather than let them lower its cap below this.
+    v_ample_output constant int := 8192;
+    -- The longest reply that is assumed of a model whose limit is unknown.
+    v_assumed_output constant int := 128000;
+    v_cap constant int := coalesce(
+        p_most_output, devart_private.default_output_cap(p_call.deployment_id));
+    v_most int := least(v_cap, p_model.max_output_tokens);
+    v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
+    v_output constant bigint := case when v_cap is not null then v_most::bigint * p_choices end;
+    v_answer jsonb;
+begin
+    if v_cap is null and not p_model.enforces_max_output then
+        -- No cap is needed if the budget affords the longest reply, and the API allows it.
+        if p_call.route <> 'messages' then
+            v_answer := devart_private.hold_within_limits(
+                p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
+                coalesce(v_most, v_assumed_output), coalesce(v_most, v_assumed_output), p_choices,
+                p_hold_seconds, v_output);
+            if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+                return v_answer - 'output_cap';
+            end if;
+        end if;
+        -- A modest cap. An unknown model may have a small context.
+        v_most := least(v_most, greatest(
+            p_least_output, case when v_most is null then 4096 else 16384 end));
+    end if;
+    loop
+        v_answer := devart_private.hold_within_limits(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
+            p_choices, p_hold_seconds, v_output);
+        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+            return v_answer;
+        elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
+            and devart_private.only_holds_refuse(p_call, p_model.id, v_answer) then
+            return '{"verdict": "wait_for_holds"}';
+        elsif v_least = p_least_output then
+            return v_answer;
+        end if;
+        v_least := p_least_output;
+    end loop;
+end
+$$;
+
 -- Decides about a request to the gateway. The first three arguments are those of gateway_caller.
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
--- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
--- p_options: tiers (the service tiers that it asks for), tags, is_retry, and test_of (the model
--- whose test this is; it needs no key and has no fallback).
+-- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, and test_of
+-- (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
---                      (null: leave the request as it is)
+--                      (null: leave the request as it is), deployment_id, has_alternative (another
+--                      deployment could take over), pin (for finish_model_call)
 --   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait
 --   wait_for_response  an identical call is still running: ask again soon
@@ -219,17 +282,16 @@ create or replace function devart_private.begin_model_call(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    -- A call waits for open holds rather than let them lower its cap below this.
-    v_ample_output constant int := 8192;
-    -- The longest reply that is assumed of a model whose limit is unknown.
-    v_assumed_output constant int := 128000;
+    -- A conversation waits for room on its deployment if that is at most so many seconds away.
+    v_pinned_wait constant int := 5;
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
-    v_least int;
-    v_most int;
+    v_routing record;
+    v_deployment devart.model_deployments;
+    v_left int;
+    v_over_limit jsonb;
     v_name text;
     v_reason text;
-    v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -290,54 +352,61 @@ begin
     v_call.service_id := v_model.id;
     v_kind := p_kinds -> v_model.provider;
     if v_kind is null then
+        select p_kinds -> d.provider into v_kind from devart.model_deployments d
+        where d.model_id = v_model.id and p_kinds ? d.provider order by d.created_at limit 1;
+    end if;
+    if v_kind is null then
         return jsonb_build_object(
             'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
     end if;
 
+    <<models>>
     loop
-        if (p_kinds -> v_model.provider) is distinct from v_kind then
-            v_has_unusable_fallback := true;
-        elsif v_model.id <> all (p_failed) then
-            select s.name into v_name from devart.service_registry s where s.id = v_model.id;
-            v_is_pattern := strpos(v_name, '*') > 0;
-            v_most := least(p_most_output, v_model.max_output_tokens);
-            if p_most_output is null and not v_model.enforces_max_output then
-                -- No cap is needed if the budget affords the longest reply, and the API allows it.
-                if p_route <> 'messages' then
-                    v_answer := devart_private.hold_model_call(
-                        v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
-                        p_input_tokens, coalesce(v_most, v_assumed_output),
-                        coalesce(v_most, v_assumed_output), p_choices, p_hold_seconds
-                    ) - 'output_cap';
-                    exit when (v_answer ->> 'admitted')::boolean;
-                end if;
-                -- A modest cap. An unknown model may have a small context.
-                v_most := least(v_most, greatest(
-                    p_least_output, case when v_most is null then 4096 else 16384 end));
-            end if;
-            v_least := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-            loop
-                v_answer := devart_private.hold_model_call(
-                    v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
-                    p_input_tokens, v_least, v_most, p_choices, p_hold_seconds);
-                exit when (v_answer ->> 'admitted')::boolean or v_least = p_least_output;
-                if v_answer ->> 'code' = 'budget_exceeded'
-                    and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
-                    return '{"verdict": "wait_for_holds"}';
-                end if;
-                v_least := p_least_output;
-            end loop;
-            exit when (v_answer ->> 'admitted')::boolean;
-            if p_may_wait and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
+        v_routing := devart_private.deployments_to_try(
+            v_call, v_model, p_kinds, v_kind, p_failed, p_options -> 'conversation');
+        v_has_unusable_fallback := v_has_unusable_fallback or not v_routing.is_usable;
+        v_left := cardinality(v_routing.deployments);
+        select s.name into v_name from devart.service_registry s where s.id = v_model.id;
+        foreach v_deployment in array v_routing.deployments loop
+            v_left := v_left - 1;
+            -- Waiting for a healthy deployment is better than the last resort.
+            exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
+                and v_over_limit ->> 'code' = 'rate_limited';
+            v_call.deployment_id := v_deployment.id;
+            v_answer := devart_private.hold_affordable_call(
+                v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
+                p_hold_seconds);
+            exit models when (v_answer ->> 'admitted')::boolean;
+            if v_answer ? 'verdict' then
+                return v_answer;
+            elsif not v_answer ? 'rate_limit' then
+                v_refusal := coalesce(v_refusal, v_answer);
+                exit;
+            elsif v_answer ->> 'scope' <> 'deployment' or v_test_of is not null then
+                return devart_private.refuse_over_limit(v_call, v_answer, p_may_wait);
+            elsif p_may_wait and v_deployment.id = v_routing.pinned_id
+                and (v_answer ->> 'retry_after')::numeric <= v_pinned_wait then
                 return '{"verdict": "wait_for_holds"}';
+            elsif v_over_limit ->> 'retry_after' is null or (v_answer ->> 'retry_after')::numeric
+                < (v_over_limit ->> 'retry_after')::numeric then
+                v_over_limit := v_answer;
             end if;
-            v_refusal := coalesce(v_refusal, v_answer);
+        end loop;
+        if v_routing.retry_after is not null then
+            v_refusal := coalesce(v_refusal, jsonb_build_object(
+                'code', 'service_deferred', 'cooling_seconds', v_routing.retry_after));
         end if;
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
-        if v_fallbacks = '{}' or v_test_of is not null
+        if v_fallbacks = '{}' or v_test_of is not null or v_routing.is_bound
             or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
         then
+            -- A request that is too large for one deployment may fit another later.
+            if v_over_limit ->> 'code' = 'rate_limited'
+                or v_over_limit is not null and v_refusal is null then
+                return devart_private.refuse_over_limit(v_call, v_over_limit, p_may_wait);
+            end if;
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
@@ -348,15 +417,19 @@ begin
 
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, output_cap, project_id, key_id, user_id, tags
+        streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
+        provider
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags
+        v_call.tags, v_deployment.id, v_deployment.provider
     );
     return v_answer || jsonb_build_object(
         'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
-        'provider', v_model.provider, 'upstream', v_model.upstream);
+        'deployment_id', v_deployment.id, 'has_alternative', v_left > 0, 'pin', v_routing.pin,
+        'provider', v_deployment.provider,
+        'upstream', case when strpos(v_deployment.upstream, '*') > 0 then v_model.upstream
+            else v_deployment.upstream end);
 end
 $$;

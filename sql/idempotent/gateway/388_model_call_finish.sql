@@ -73,9 +73,9 @@ $$;
 
 -- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
 -- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds, tiers and
--- billed_usd. Returns the cost in US dollars. Calling it again changes nothing; a call that was
--- presumed spent is corrected.
+-- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
+-- retry_after, pin, response_digest, tiers and billed_usd. Returns the cost in US dollars. Calling
+-- it again changes nothing; a call that was presumed spent is corrected.
 drop function if exists devart_private.finish_model_call(
     uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
@@ -92,6 +92,8 @@ declare
     v_known int;
     v_withheld text;
     v_settled jsonb;
+    v_has_several boolean;
+    v_defer_seconds float8 := p_result ->> 'defer_seconds';
 begin
     perform from devart.holds h where h.id = p_id for no key update;
     select c.* into v_call from devart.model_calls c where c.id = p_id;
@@ -111,6 +113,13 @@ begin
         values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
                 p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
     end if;
+    v_has_several := v_call.deployment_id is not null and exists (
+        select from devart.model_deployments d
+        where d.model_id = v_call.service_id and d.id <> v_call.deployment_id);
+    if v_has_several and p_result ->> 'outcome' in ('succeeded', 'disconnected') then
+        perform devart_private.pin_deployment(
+            v_call, (p_result ->> 'pin')::uuid, (p_result ->> 'response_digest')::uuid);
+    end if;
     if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
         p_usage := devart_private.reprice_model_call(
             v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
@@ -126,11 +135,14 @@ begin
     if v_settled ? 'unpriced' then
         perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
     end if;
-    -- Rate limits are per model, so one of them does not defer a whole pattern.
-    if p_result ->> 'defer_seconds' is not null and strpos(v_call.model_used, '*') = 0 then
-        perform devart_private.defer_model(
-            v_call.service_id, (p_result ->> 'defer_seconds')::float8);
+    if v_has_several then
+        v_defer_seconds := devart_private.note_deployment_health(v_call, p_result);
     end if;
+    -- Rate limits are per model, so one of them does not defer a whole pattern.
+    if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
+        perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
+    end if;
+    perform devart_private.end_limited_call(p_id, p_usage);
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
     v_call.error := p_result ->> 'error';

@@ -209,6 +209,8 @@ create policy model_catalog_read on devart.model_catalog for select to authentic
 create policy model_health_read on devart.model_health for select to authenticated
     using ((select devart.get_my_role()) is not null
            and id in (select m.id from devart.models m));
+create policy model_deployments_read on devart.model_deployments for select to authenticated
+    using (model_id in (select m.id from devart.models m));
 create policy gateways_read on devart.gateways for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy gateways_read_by_agents on devart.gateways for select to devart_agent

@@ -380,6 +380,9 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_health to authenticated;
+grant select on devart.model_deployments, devart.deployment_status to authenticated;
+grant execute on function devart.add_model_deployment, devart.remove_model_deployment
+    to authenticated;
 grant execute on function devart.test_model, devart.update_model_prices to authenticated;
 grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;

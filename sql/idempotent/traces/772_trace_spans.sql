@@ -32,10 +32,11 @@ set search_path = pg_catalog, pg_temp as $$
         nullif(p_call.outcome::text, 'succeeded'),
         jsonb_build_object(
             'gen_ai.operation.name', o.operation,
-            'gen_ai.provider.name', coalesce(m.provider, 'unknown'),
+            'gen_ai.provider.name', coalesce(p_call.provider, m.provider, 'unknown'),
             'gen_ai.request.model', p_call.model_asked,
             'gen_ai.response.model',
-                case when strpos(m.upstream, '*') > 0 then p_call.model_asked else m.upstream end,
+                case when strpos(m.upstream, '*') > 0 then p_call.model_asked
+                    else coalesce(d.upstream, m.upstream) end,
             'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
             'devart.call.id', p_call.id, 'devart.key.id', p_call.key_id,
             'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
@@ -44,6 +45,7 @@ set search_path = pg_catalog, pg_temp as $$
     from (select case p_call.route when 'embeddings' then 'embeddings' else 'chat' end)
         as o (operation)
     left join devart.models m on m.id = p_call.service_id
+    left join devart.model_deployments d on d.id = p_call.deployment_id
 $$;
 
 -- The stored bodies of a model call. devart.model_call_bodies shows them only to members.

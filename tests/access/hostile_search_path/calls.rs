@@ -458,6 +458,7 @@ pub const CALLS: &[(&str, &str)] = &[
             devart_private.finish_model_test(m.id, null, null),
             devart_private.record_refused_call(null, k.key_id, k.key_sha256, 'm', 'chat', false, 404, 'e')
         from (select id from devart.models limit 1) m, devart_private.agent_api_keys k"),
+    ("authenticated", "select devart.remove_model_deployment(devart.add_model_deployment(m.id, 'other')) from devart.models m"),
     ("authenticated", "select devart.remove_model(m.id) from devart.models m"),
     ("service_role", "insert into devart.budgets (scope, budget_usd) values ('total', 1000000)"),
     // the API and time

@@ -127,6 +127,7 @@ impl World {
              select s.id, t.lease_token, t.attempt
              from devart.agent_sandboxes s join devart.tasks t on t.id = s.task_id;
              insert into devart.models select id, 'p', 'u' from devart.service_registry;
+             insert into devart.model_deployments select id, id, 'q', 'u' from devart.models;
              insert into devart.model_health select id from devart.models;
              insert into devart.gateways values (gen_random_uuid(), '{}', now());
              insert into devart.model_calls (

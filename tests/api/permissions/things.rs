@@ -127,6 +127,11 @@ const SINGLE: &[(&str, &str)] = &[
         "select devart.add_model($1::uuid::text, upstream => 'gpt-4o')::text",
     ),
     (
+        "{deployment}",
+        "select devart.add_model_deployment(
+             devart.add_model($1::uuid::text, upstream => 'gpt-4o'), 'second')::text",
+    ),
+    (
         "{call}",
         "insert into devart.model_calls (
              task_id, agent_id, service_id, model_asked, model_used, route, streamed)

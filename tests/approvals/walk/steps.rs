@@ -224,6 +224,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         "let tasks go that wait for money, by resume_task, which is a step",
         &[
             "add_model",
+            "add_model_deployment",
             "correct_charge",
             "correct_service_price",
             "defer_service",
@@ -232,6 +233,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "increase_budget",
             "release_charge",
             "remove_model",
+            "remove_model_deployment",
             "set_member_budget",
             "set_service_price",
             "settle_charge",

@@ -60,6 +60,10 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("add_model.upstream", "'gpt-4o'"),
     ("add_model.fallback", "null"),
     ("update_model_prices.catalog", "'[]'"),
+("add_model_deployment.provider", "'openai'"),
+("add_model_deployment.upstream", "'gpt-4o'"),
+("add_model_deployment.weight", "1"),
+("deployment_id", "<deployment.id>"),
     ("model_id", "<model.id>"),
     ("call_id", "<model call.id>"),
     // projects

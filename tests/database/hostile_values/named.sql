@@ -7,6 +7,9 @@ with named (kind, thing) as (
     union all
     select 'model', jsonb_build_object('id', m.id) from devart.models m
     union all
+    select 'deployment', jsonb_build_object('id', d.id) from devart.model_deployments d
+    where d.provider = 'second'
+    union all
     select 'model call', jsonb_build_object('id', c.id) from devart.model_calls c
     union all
     select 'device', jsonb_build_object(

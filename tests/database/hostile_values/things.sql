@@ -162,6 +162,7 @@ select devart.set_member_budget(1000);
 
 -- Models, and calls of them
 select devart.add_model('model ' || n, upstream => 'gpt-4o') from generate_series(1, 30) n;
+select devart.add_model_deployment(m.id, 'second') from devart.models m;
 insert into devart.model_calls (
     task_id, agent_id, service_id, model_asked, model_used, route, streamed, outcome)
 select t.id, t.agent_id, t.id, 'm', 'm', 'chat', false, 'refused'

@@ -13,6 +13,7 @@ pub mod budgets;
 pub mod claims;
 pub mod cost_report;
 mod error;
+pub mod deployments;
 pub mod gateway;
 pub mod gateway_keys;
 pub mod github;

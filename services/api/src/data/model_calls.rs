@@ -13,7 +13,8 @@ macro_rules! call_columns {
          route, model_asked, model_used, service_id, streamed, outcome::text as outcome, replayed,
          replay_of, usage, reasoning_tokens, cost_usd, estimated, partly_priced, output_cap,
          cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
-         (select k.name from devart.gateway_keys k where k.id = c.key_id) as key, tags"
+         (select k.name from devart.gateway_keys k where k.id = c.key_id) as key, tags,
+         deployment_id, provider"
     };
 }
 

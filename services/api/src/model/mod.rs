@@ -14,6 +14,7 @@ pub mod budget;
 pub mod claim;
 pub mod cost_report;
 pub mod delivery;
+pub mod deployment;
 pub mod gateway;
 pub mod gateway_key;
 pub mod github;

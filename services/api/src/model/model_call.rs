@@ -55,6 +55,10 @@ pub struct ModelCall {
     pub model_used: String,
     /// Of the model used. Null if the model is unknown.
     pub service_id: Option<Uuid>,
+    /// Null if no provider was called, and for calls before version 0.5.0.
+    pub deployment_id: Option<Uuid>,
+    /// The deployment's provider.
+    pub provider: Option<String>,
     pub streamed: bool,
     pub outcome: ModelCallOutcome,
     /// An earlier call's stored response was returned, for free.

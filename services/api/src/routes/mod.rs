@@ -11,6 +11,7 @@ pub mod broker;
 pub mod budgets;
 pub mod claims;
 pub mod cost_report;
+pub mod deployments;
 pub mod gateway;
 pub mod gateway_keys;
 pub mod github;

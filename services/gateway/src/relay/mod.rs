@@ -34,11 +34,12 @@ const LARGEST_RESPONSE: usize = 256 * 1024 * 1024;
 const DEFAULT_DEFERRAL: Duration = Duration::from_secs(2);
 
 /// What the provider's headers begin with that reach the client.
-const PASSED_BACK: [&str; 7] = [
+const PASSED_BACK: [&str; 8] = [
     "content-type",
     "request-id",
     "x-request-id",
     "retry-after",
+    "x-ms-retry-after-ms",
     "x-should-retry",
     "x-ratelimit-",
     "anthropic-ratelimit-",
@@ -50,7 +51,7 @@ pub enum Relayed {
     Whole(Response),
     /// The head of the response, and the stream that fills its body and settles the call.
     Stream(Response, Box<Stream>),
-    /// The provider failed in a way that another might not. The hold is released.
+    /// The provider failed in a way that another might not. The call is settled.
     TryFallback(Response),
     /// The client left, and the call is settled from an estimate.
     Abandoned,
@@ -102,7 +103,7 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
                 error: Some(error.message.clone()),
                 ..held.billed(INTERRUPTED, &Value::Null, estimate::tokens(bytes))
             };
-            (ending, error.respond(route), false)
+            (ending, error.respond(route), held.admission.has_alternative)
         }
     };
     let cost = held.finish(ending).await;
@@ -163,6 +164,12 @@ async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received 
 async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) -> Received {
     let request = &call.request;
     let (query, headers) = (call.query.as_deref(), call.headers.clone());
+    let headers = match provider.authorize(request.route, headers).await {
+        Ok(headers) => headers,
+        Err(problem) => return Received::Nothing(problem),
+    };
+    // If a deployment dies before its first byte of output, only the one that takes over is paid.
+    let can_move = held.admission.has_alternative;
     let upstream = match provider.post(request.route, query, headers, body).await {
         Ok(upstream) => upstream,
         Err(error) if error.is_timeout() && !error.is_connect() => {
@@ -175,13 +182,15 @@ async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) 
     let is_success = upstream.status().is_success();
     if is_stream && is_success {
         return match Opened::peek(upstream, held).await {
+Ok(opened) if can_move && opened.is_empty => Received::Nothing("its stream ended before its first event".to_owned()),
             Ok(opened) => Received::Stream(Box::new(opened)),
+Err(error) if can_move && !error.is_timeout() => Received::Nothing(providers::cause(error)),
             Err(error) => Received::Part(0, providers::cause(error)),
         };
     }
     match Whole::read(upstream, || held.note_byte()).await {
         Ok(whole) => Received::Whole(whole),
-        Err((bytes, cause)) if is_success => Received::Part(bytes, cause),
+        Err((bytes, cause)) if is_success && (bytes > 0 || !can_move) => Received::Part(bytes, cause),
         Err((_, cause)) => Received::Nothing(cause),
     }
 }
@@ -234,16 +243,20 @@ impl Whole {
             return (ending, self.into_response(), false);
         }
         let failure = self.sanitized(held.request.route, provider);
+let retry_after = failure.retry_after();
         let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
         let ending = Ending {
             outcome: PROVIDER_ERROR,
             status_code,
             error: Some(error_message(&failure.body)),
             response: Some(failure.body.clone()),
-            defer_seconds: is_limited.then(|| failure.retry_after().as_secs_f64()),
+defer_seconds: is_limited.then(|| retry_after.unwrap_or(DEFAULT_DEFERRAL).as_secs_f64()),
+retry_after: retry_after.map(|it| it.as_secs_f64()),
             ..Ending::default()
         };
-        let try_fallback = is_limited || !failure.status.is_client_error();
+// An expired key or a wrong name concerns only this deployment.
+let can_move = held.admission.has_alternative && matches!(failure.status.as_u16(), 401..=404 | 408);
+        let try_fallback = is_limited || can_move || !failure.status.is_client_error();
         (ending, failure.into_response(), try_fallback)
     }
 
@@ -275,12 +288,12 @@ impl Whole {
         self
     }
 
-    fn retry_after(&self) -> Duration {
+    fn retry_after(&self) -> Option<Duration> {
         let number = |name| self.headers.get(name)?.to_str().ok()?.parse::<f64>().ok();
-        let seconds = number("retry-after-ms").map(|it| it / 1000.0);
+        let milliseconds = number("retry-after-ms").or_else(|| number("x-ms-retry-after-ms"));
+let seconds = milliseconds.map(|it| it / 1000.0);
         let seconds = seconds.or_else(|| number("retry-after"));
-        let given = seconds.and_then(|it| Duration::try_from_secs_f64(it).ok());
-        given.unwrap_or(DEFAULT_DEFERRAL)
+        seconds.and_then(|it| Duration::try_from_secs_f64(it).ok())
     }
 }
 

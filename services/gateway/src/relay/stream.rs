@@ -31,6 +31,8 @@ const LARGEST_STORED: usize = 16 * 1024 * 1024;
 pub(super) struct Opened {
     pub upstream: reqwest::Response,
     pub begins_with_error: bool,
+    /// It has ended without an event.
+    pub is_empty: bool,
     read: Vec<u8>,
     first_data: String,
 }
@@ -53,8 +55,10 @@ impl Opened {
             }
             reqwest::Result::Ok(sse::data(&splitter.rest()))
         });
-        let first_data = first.await.ok().transpose()?.unwrap_or_default();
-        Ok(Self {
+        let first_data = first.await.ok().transpose()?;
+let is_empty = first_data.as_ref().is_some_and(String::is_empty);
+let first_data = first_data.unwrap_or_default();
+Ok(Self { is_empty,
             begins_with_error: Reply::new(held.request.route).push(&first_data) == Event::Error,
             upstream,
             read,

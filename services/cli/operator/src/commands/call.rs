@@ -39,6 +39,7 @@ const FIELDS: &[Column] = &[
     ("started", "created_at"),
     ("model", "model_asked"),
     ("served by", "model_used"),
+    ("provider", "provider"),
     ("route", "route"),
     ("agent", "agent"),
     ("key", "key"),

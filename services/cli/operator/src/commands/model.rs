@@ -1,5 +1,6 @@
 //! `devart model`: the models that the gateway can call.
 
+mod deployment;
 mod through_api;
 
 use std::path::PathBuf;
@@ -23,7 +24,7 @@ pub enum Model {
     Add(Box<Add>),
     /// List models with their prices, budgets and health
     List(Format),
-    /// Make one small call to check that a model works
+    /// Check that a model works, with one small call to each deployment
     Test {
         /// The model's name
         name: String,
@@ -41,6 +42,9 @@ pub enum Model {
         #[command(flatten)]
         format: Format,
     },
+    /// Serve a model from several providers
+    #[command(subcommand)]
+    Deployment(deployment::Deployment),
     /// Choose which projects can use a model
     Share(Share),
     /// Remove a model; its spending stays in the ledger
@@ -107,9 +111,12 @@ pub async fn run(command: Model) -> Result<()> {
     if let Model::List(format @ Format { json: true }) = command {
         return lists::MODELS.print(format, &json!({})).await.map(drop);
     }
+    if let Model::Deployment(command @ deployment::Deployment::List { .. }) = command {
+        return deployment::run(&Remote::to_read().await?, command).await;
+    }
     if matches!(
         command,
-        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_)
+        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) | Model::Deployment(_)
     ) {
         return through_api::run(&Remote::to_change().await?, command).await;
     }
@@ -123,7 +130,7 @@ pub async fn run(command: Model) -> Result<()> {
         Model::Add(model) => add(db, &model).await?,
         Model::List(_) => list(db, None).await?,
         Model::Remove { name } => remove(db, &name).await?,
-        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) => {
+        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) | Model::Deployment(_) => {
             unreachable!("these use the API")
         }
     }

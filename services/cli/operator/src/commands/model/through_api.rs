@@ -34,6 +34,7 @@ pub(super) async fn run(remote: &Remote, command: Model) -> Result<()> {
             dry_run,
             format,
         } => update_prices(remote, file.as_deref(), dry_run, format).await?,
+Model::Deployment(command) => super::deployment::run(remote, command).await?,
         Model::Share(share) => share.run(remote, "").await?,
         Model::Remove { name } => {
             remote.delete(&path_of(remote, &name).await?).await?;
@@ -43,7 +44,7 @@ pub(super) async fn run(remote: &Remote, command: Model) -> Result<()> {
     Ok(())
 }
 
-async fn path_of(remote: &Remote, name: &str) -> Result<String> {
+pub(super) async fn path_of(remote: &Remote, name: &str) -> Result<String> {
     let models = remote.all("/api/models").await?;
     let model = models.iter().find(|it| it["name"] == name);
     let advice = || format!("no model is named {name}; see `devart model list`");
