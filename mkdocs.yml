@@ -19,6 +19,7 @@ nav:
       - guides/tools.md
       - guides/frameworks.md
       - guides/gateway.md
+      - guides/deployments.md
       - guides/keys.md
       - guides/runner.md
       - guides/mcp.md

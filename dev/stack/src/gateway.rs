@@ -44,8 +44,13 @@ pub fn check_provider(setting: &str, value: &str) -> Result<()> {
             value.bytes().all(|byte| byte.is_ascii_graphic()),
             "has a space or a character that is not ASCII",
         ),
-Some("FILE") if setting.ends_with("_KEY_FILE") => (value.starts_with('/'), "must be an absolute path"),
-        _ => (false, "is unknown: it must end in _URL, _KEY, _KEY_FILE or _KIND"),
+        Some("FILE") if setting.ends_with("_KEY_FILE") => {
+            (value.starts_with('/'), "must be an absolute path")
+        }
+        _ => (
+            false,
+            "is unknown: it must end in _URL, _KEY, _KEY_FILE or _KIND",
+        ),
     };
     ensure!(is_valid, "{setting} {problem}");
     Ok(())

@@ -47,14 +47,14 @@ impl Call {
                 }
             };
             failed.push(admission.deployment_id);
-// A test calls each deployment, and ends at the first that fails.
-let is_test = self.test_of.is_some();
-let tests_another = is_test && admission.has_alternative;
+            // A test calls each deployment, and ends at the first that fails.
+            let is_test = self.test_of.is_some();
+            let tests_another = is_test && admission.has_alternative;
             let held = Held::new(&gateway, &self.request, admission);
             match relay::relay(&self, held, &mut client).await {
-Relayed::Whole(response) if tests_another && response.status().is_success() => (),
+                Relayed::Whole(response) if tests_another && response.status().is_success() => (),
                 Relayed::Whole(response) => break response,
-Relayed::TryFallback(response) if is_test => break response,
+                Relayed::TryFallback(response) if is_test => break response,
                 Relayed::Stream(response, stream) => {
                     // If the client is gone, the stream finds its channel closed.
                     let _ = client.send(response);

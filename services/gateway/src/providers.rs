@@ -86,8 +86,12 @@ impl Providers {
         for variable in environment.keys().filter_map(|it| it.strip_prefix(PREFIX)) {
             match variable.rsplit_once('_') {
                 Some((name, "URL" | "KEY" | "KIND")) => names.insert(name),
-_ if variable.ends_with("_KEY_FILE") => names.insert(variable.trim_end_matches("_KEY_FILE")),
-                _ => bail!("{PREFIX}{variable} is unknown: it must end in _URL, _KEY, _KEY_FILE or _KIND"),
+                _ if variable.ends_with("_KEY_FILE") => {
+                    names.insert(variable.trim_end_matches("_KEY_FILE"))
+                }
+                _ => bail!(
+                    "{PREFIX}{variable} is unknown: it must end in _URL, _KEY, _KEY_FILE or _KIND"
+                ),
             };
         }
         let providers = names.into_iter().map(|name| {
@@ -179,11 +183,11 @@ impl Provider {
             key.is_none_or(|key| key.bytes().all(|byte| byte.is_ascii_graphic())),
             "{PREFIX}{name}_KEY has a space or a character that is not ASCII"
         );
-let variable = format!("{PREFIX}{name}_KEY_FILE");
-let key_file = setting("KEY_FILE").map(|path| KeyFile::new(variable, path));
+        let variable = format!("{PREFIX}{name}_KEY_FILE");
+        let key_file = setting("KEY_FILE").map(|path| KeyFile::new(variable, path));
         Ok(Self {
             name: name.to_lowercase(),
-key_file,
+            key_file,
             kind,
             client: client(&base, config)?,
             base,
@@ -257,7 +261,11 @@ key_file,
     }
 
     /// The headers with this provider's key. The error says why its key file gives none.
-    pub async fn authorize(&self, route: Endpoint, mut headers: HeaderMap) -> Result<HeaderMap, String> {
+    pub async fn authorize(
+        &self,
+        route: Endpoint,
+        mut headers: HeaderMap,
+    ) -> Result<HeaderMap, String> {
         let key = match &self.key_file {
             Some(file) => Some(file.key().await?),
             None => self.key.clone(),
@@ -304,11 +312,14 @@ key_file,
     pub fn redact(&self, text: &str) -> String {
         let recent = self.key_file.as_ref().map(KeyFile::recent_keys);
         let keys = self.key.iter().chain(recent.iter().flatten());
-        let mut keys: Vec<&str> = keys.map(|it| it.expose_secret().trim_start_matches("Bearer ")).collect();
+        let mut keys: Vec<&str> = keys
+            .map(|it| it.expose_secret().trim_start_matches("Bearer "))
+            .collect();
         keys.retain(|it| it.len() >= SHORTEST_SECRET);
         // A file that was read while it was written gave the beginning of a longer key.
         keys.sort_by_key(|it| std::cmp::Reverse(it.len()));
-        keys.into_iter().fold(text.to_owned(), |text, key| text.replace(key, "[redacted]"))
+        keys.into_iter()
+            .fold(text.to_owned(), |text, key| text.replace(key, "[redacted]"))
     }
 }
 

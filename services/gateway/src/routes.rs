@@ -159,9 +159,9 @@ async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, Gateway
         provider.ok_or_else(|| GatewayError::unknown_provider(&model.name, &model.provider))?;
     let unreachable = |cause: String| GatewayError::unreachable(&provider.name, &cause);
     let body = request.edited(&[("model", json!(model.upstream))], &[]);
-let headers = provider.authorize(request.route, call.headers).await;
-let headers = headers.map_err(unreachable)?;
-let sent = provider.post(request.route, call.query.as_deref(), headers, body);
+    let headers = provider.authorize(request.route, call.headers).await;
+    let headers = headers.map_err(unreachable)?;
+    let sent = provider.post(request.route, call.query.as_deref(), headers, body);
     let upstream = sent.await.map_err(providers::cause).map_err(unreachable)?;
     let whole = Whole::read(upstream, || ()).await;
     let whole = whole.map_err(|(_, cause)| unreachable(cause))?;

@@ -71,8 +71,11 @@ impl Held {
             reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
             usage: Some(usage),
             estimated,
-pin: self.admission.pin,
-response_digest: match request.route { Endpoint::Responses => conversation::digest(&response["id"]), _ => None, },
+            pin: self.admission.pin,
+            response_digest: match request.route {
+                Endpoint::Responses => conversation::digest(&response["id"]),
+                _ => None,
+            },
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
             cut_by_cap: cap != request.cap && wire::reached_cap(response),

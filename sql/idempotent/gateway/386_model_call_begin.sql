@@ -220,7 +220,8 @@ declare
         p_most_output, devart_private.default_output_cap(p_call.deployment_id));
     v_most int := least(v_cap, p_model.max_output_tokens);
     v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-    v_output constant bigint := case when v_cap is not null then v_most::bigint * p_choices end;
+    v_output constant bigint :=
+        case when p_most_output is not null then v_most::bigint * p_choices end;
     v_answer jsonb;
 begin
     if v_cap is null and not p_model.enforces_max_output then
@@ -282,8 +283,6 @@ create or replace function devart_private.begin_model_call(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    -- A conversation waits for room on its deployment if that is at most so many seconds away.
-    v_pinned_wait constant int := 5;
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
     v_routing record;
@@ -386,7 +385,7 @@ begin
             elsif v_answer ->> 'scope' <> 'deployment' or v_test_of is not null then
                 return devart_private.refuse_over_limit(v_call, v_answer, p_may_wait);
             elsif p_may_wait and v_deployment.id = v_routing.pinned_id
-                and (v_answer ->> 'retry_after')::numeric <= v_pinned_wait then
+                and devart_private.is_brief_refusal(v_answer) then
                 return '{"verdict": "wait_for_holds"}';
             elsif v_over_limit ->> 'retry_after' is null or (v_answer ->> 'retry_after')::numeric
                 < (v_over_limit ->> 'retry_after')::numeric then

@@ -142,7 +142,7 @@ begin
     if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
         perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
     end if;
-    perform devart_private.end_limited_call(p_id, p_usage);
+    perform devart_private.end_limited_call(p_id, p_usage, (p_result ->> 'status_code')::int);
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
     v_call.error := p_result ->> 'error';

@@ -182,15 +182,21 @@ async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) 
     let is_success = upstream.status().is_success();
     if is_stream && is_success {
         return match Opened::peek(upstream, held).await {
-Ok(opened) if can_move && opened.is_empty => Received::Nothing("its stream ended before its first event".to_owned()),
+            Ok(opened) if can_move && opened.is_empty => {
+                Received::Nothing("its stream ended before its first event".to_owned())
+            }
             Ok(opened) => Received::Stream(Box::new(opened)),
-Err(error) if can_move && !error.is_timeout() => Received::Nothing(providers::cause(error)),
+            Err(error) if can_move && !error.is_timeout() => {
+                Received::Nothing(providers::cause(error))
+            }
             Err(error) => Received::Part(0, providers::cause(error)),
         };
     }
     match Whole::read(upstream, || held.note_byte()).await {
         Ok(whole) => Received::Whole(whole),
-        Err((bytes, cause)) if is_success && (bytes > 0 || !can_move) => Received::Part(bytes, cause),
+        Err((bytes, cause)) if is_success && (bytes > 0 || !can_move) => {
+            Received::Part(bytes, cause)
+        }
         Err((_, cause)) => Received::Nothing(cause),
     }
 }
@@ -243,19 +249,21 @@ impl Whole {
             return (ending, self.into_response(), false);
         }
         let failure = self.sanitized(held.request.route, provider);
-let retry_after = failure.retry_after();
+        let retry_after = failure.retry_after();
         let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
         let ending = Ending {
             outcome: PROVIDER_ERROR,
             status_code,
             error: Some(error_message(&failure.body)),
             response: Some(failure.body.clone()),
-defer_seconds: is_limited.then(|| retry_after.unwrap_or(DEFAULT_DEFERRAL).as_secs_f64()),
-retry_after: retry_after.map(|it| it.as_secs_f64()),
+            defer_seconds: is_limited
+                .then(|| retry_after.unwrap_or(DEFAULT_DEFERRAL).as_secs_f64()),
+            retry_after: retry_after.map(|it| it.as_secs_f64()),
             ..Ending::default()
         };
-// An expired key or a wrong name concerns only this deployment.
-let can_move = held.admission.has_alternative && matches!(failure.status.as_u16(), 401..=404 | 408);
+        // An expired key or a wrong name concerns only this deployment.
+        let can_move =
+            held.admission.has_alternative && matches!(failure.status.as_u16(), 401..=404 | 408);
         let try_fallback = is_limited || can_move || !failure.status.is_client_error();
         (ending, failure.into_response(), try_fallback)
     }
@@ -291,7 +299,7 @@ let can_move = held.admission.has_alternative && matches!(failure.status.as_u16(
     fn retry_after(&self) -> Option<Duration> {
         let number = |name| self.headers.get(name)?.to_str().ok()?.parse::<f64>().ok();
         let milliseconds = number("retry-after-ms").or_else(|| number("x-ms-retry-after-ms"));
-let seconds = milliseconds.map(|it| it / 1000.0);
+        let seconds = milliseconds.map(|it| it / 1000.0);
         let seconds = seconds.or_else(|| number("retry-after"));
         seconds.and_then(|it| Duration::try_from_secs_f64(it).ok())
     }

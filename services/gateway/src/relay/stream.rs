@@ -56,9 +56,10 @@ impl Opened {
             reqwest::Result::Ok(sse::data(&splitter.rest()))
         });
         let first_data = first.await.ok().transpose()?;
-let is_empty = first_data.as_ref().is_some_and(String::is_empty);
-let first_data = first_data.unwrap_or_default();
-Ok(Self { is_empty,
+        let is_empty = first_data.as_ref().is_some_and(String::is_empty);
+        let first_data = first_data.unwrap_or_default();
+        Ok(Self {
+            is_empty,
             begins_with_error: Reply::new(held.request.route).push(&first_data) == Event::Error,
             upstream,
             read,

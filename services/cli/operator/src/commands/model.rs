@@ -130,7 +130,10 @@ pub async fn run(command: Model) -> Result<()> {
         Model::Add(model) => add(db, &model).await?,
         Model::List(_) => list(db, None).await?,
         Model::Remove { name } => remove(db, &name).await?,
-        Model::Test { .. } | Model::UpdatePrices { .. } | Model::Share(_) | Model::Deployment(_) => {
+        Model::Test { .. }
+        | Model::UpdatePrices { .. }
+        | Model::Share(_)
+        | Model::Deployment(_) => {
             unreachable!("these use the API")
         }
     }

@@ -10,7 +10,11 @@ use crate::names;
 use crate::remote::{Remote, without_nulls};
 use crate::table::{Column, Format, plain};
 
-const LIMITS: [&str; 3] = ["requests_per_minute", "tokens_per_minute", "calls_in_flight"];
+const LIMITS: [&str; 3] = [
+    "requests_per_minute",
+    "tokens_per_minute",
+    "calls_in_flight",
+];
 const COLUMNS: &[Column] = &[
     ("MODEL", "model"),
     ("PROVIDER", "provider"),
@@ -79,7 +83,11 @@ pub(super) async fn run(remote: &Remote, command: Deployment) -> Result<()> {
 }
 
 async fn add(remote: &Remote, new: &Add) -> Result<()> {
-    let Target { model, provider, upstream } = &new.target;
+    let Target {
+        model,
+        provider,
+        upstream,
+    } = &new.target;
     let path = path_of(remote, model).await? + "/deployments";
     let body = json!({"provider": provider, "upstream": upstream, "weight": new.weight});
     let added = remote.post(&path, &without_nulls(body)).await?;
@@ -112,7 +120,11 @@ async fn list(remote: &Remote, model: Option<&str>, format: Format) -> Result<()
             };
         }
     }
-    format.list(deployments, COLUMNS, "No models. Add one: devart model add NAME");
+    format.list(
+        deployments,
+        COLUMNS,
+        "No models. Add one: devart model add NAME",
+    );
     problems.iter().for_each(|it| say!("\n{it}"));
     Ok(())
 }
@@ -131,16 +143,23 @@ fn problem(deployment: &Value) -> Option<String> {
 }
 
 async fn remove(remote: &Remote, target: &Target) -> Result<()> {
-    let (model, provider) = (target.model.as_str(), target.provider.to_lowercase().replace('-', "_"));
+    let (model, provider) = (
+        target.model.as_str(),
+        target.provider.to_lowercase().replace('-', "_"),
+    );
     let upstream = target.upstream.as_deref();
     let mut found = deployments(remote, Some(model)).await?;
-    found.retain(|it| it["provider"] == provider && upstream.is_none_or(|name| it["upstream"] == name));
+    found.retain(|it| {
+        it["provider"] == provider && upstream.is_none_or(|name| it["upstream"] == name)
+    });
     let id = match found.as_slice() {
         [deployment] => plain(&deployment["id"]),
         [] => bail!("{model} has no such deployment; see `devart model deployment list`"),
         _ => bail!("{model} has several deployments at {provider}; choose one with --upstream"),
     };
-    remote.delete(&format!("/api/model-deployments/{id}")).await?;
+    remote
+        .delete(&format!("/api/model-deployments/{id}"))
+        .await?;
     say!("Removed the deployment of {model} at {provider}.");
     Ok(())
 }
@@ -159,7 +178,7 @@ async fn deployments(remote: &Remote, model: Option<&str>) -> Result<Vec<Value>>
 }
 
 fn limit_of(limits: &Value, deployment: &Value) -> Value {
-    let mut limits = limits.as_array().into_iter().flatten();
+    let mut limits = limits["items"].as_array().into_iter().flatten();
     let limit = limits.find(|it| it["scope_id"] == deployment["id"]);
     limit.cloned().unwrap_or_default()
 }

@@ -34,7 +34,7 @@ pub(super) async fn run(remote: &Remote, command: Model) -> Result<()> {
             dry_run,
             format,
         } => update_prices(remote, file.as_deref(), dry_run, format).await?,
-Model::Deployment(command) => super::deployment::run(remote, command).await?,
+        Model::Deployment(command) => super::deployment::run(remote, command).await?,
         Model::Share(share) => share.run(remote, "").await?,
         Model::Remove { name } => {
             remote.delete(&path_of(remote, &name).await?).await?;
