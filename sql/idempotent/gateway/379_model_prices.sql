@@ -11,8 +11,11 @@ set search_path = pg_catalog, pg_temp as $$
             -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
             regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
       and (c.provider = p_provider
-           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
-    order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
+           or p_provider is null and c.provider in ('openai', 'anthropic')
+           or split_part(p_provider, '_', 1) = 'azure'
+              and c.provider in ('azure', 'openai', 'anthropic'))
+    order by c.provider = p_provider desc, c.provider = 'azure' desc, c.model = p_upstream desc,
+        c.provider
     limit 1
 $$;
 
@@ -45,9 +48,11 @@ returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
     where (c.provider = p_provider
-           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
+           or p_provider is null and c.provider in ('openai', 'anthropic')
+           or split_part(p_provider, '_', 1) = 'azure'
+              and c.provider in ('azure', 'openai', 'anthropic'))
       and devart_private.matches_model_pattern(c.model, p_pattern)
-    order by c.model, c.provider = p_provider desc
+    order by c.model, c.provider = p_provider desc, c.provider = 'azure' desc
 $$;
 
 -- What a model copies from the catalog. A pattern gets the highest prices of its matches; its calls

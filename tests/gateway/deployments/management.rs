@@ -64,14 +64,15 @@ async fn the_command_line_manages_deployments() -> Result<()> {
 #[tokio::test]
 async fn a_change_of_the_model_moves_its_primary_deployment() -> Result<()> {
     let db = Database::create().await?;
-    add_model(&db.owner, "smart", json!({})).await?;
+    let add = "select devart.add_model('smart', 'azure_eu', 'gpt-5-mini')";
+    sqlx::query(add).execute(&db.owner).await?;
     let list = "select string_agg(provider || '/' || upstream, ' ' order by is_primary desc)
         from devart.deployment_status";
     for (change, expected) in [
-        ("update devart.models set upstream = 'u'", "mock/u"),
+        ("update devart.models set upstream = 'u'", "azure_eu/u"),
         (
             "select devart.add_model_deployment(id, 'b') from devart.models",
-            "mock/u b/u",
+            "azure_eu/u b/u",
         ),
         ("update devart.models set provider = 'a'", "a/u b/u"),
         ("update devart.models set provider = 'b'", "b/u"),
