@@ -4,6 +4,7 @@ mod behaviour;
 mod broker_logins;
 mod budgets;
 mod caller_cleanup;
+mod concurrency_keys;
 mod connections;
 mod constraints;
 mod cors;

@@ -114,6 +114,34 @@ async fn tasks_agents_services_and_budgets_are_managed_by_name_and_short_id() ->
 }
 
 #[tokio::test]
+async fn show_and_why_name_a_concurrency_key_and_its_holder() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = Admin::new(&db, &api).await?;
+    let first = admin.ok("task create First --concurrency-key acme")?;
+    claim(&db.owner, db.agent(&[]).await?.id).await?;
+    let second = admin.ok("task create Second --concurrency-key acme")?;
+    let shown = admin.ok(&format!("task show {second}"))?;
+    assert!(
+        shown.contains("concurrency key    acme\nconcurrency limit  1"),
+        "{shown}"
+    );
+    for id in [&first, &second] {
+        let line = format!("why {id}");
+        let from_database = devart(&db.url(), &words(&line))?.ok().stdout;
+        for said in [admin.ok(&line)?, from_database] {
+            let key = r#"concurrency key "acme": 1 running, limit 1"#;
+            assert_eq!(said.matches(key).count(), 1, "{said}");
+            assert!(said.contains(&format!(r#"task "First" {first}"#)), "{said}");
+        }
+    }
+    admin
+        .run("task create Third --concurrency-key acme --concurrency-limit -1")?
+        .refused("concurrency_limit must be");
+    Ok(())
+}
+
+#[tokio::test]
 async fn why_names_the_agents_at_their_task_limit_through_the_api_and_the_database() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

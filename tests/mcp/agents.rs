@@ -50,6 +50,26 @@ async fn an_agent_sees_its_remaining_budget_and_creates_a_child() -> Result<()> 
 }
 
 #[tokio::test]
+async fn a_task_and_its_child_are_created_with_a_concurrency_key() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let user = api.client(db.person("supervisor").await?);
+    let agent = db.agent(&[]).await?;
+    let mut new = json!({"title": "t", "concurrency_key": "acme", "concurrency_limit": 2});
+    let parent = result(&user, "create_task", new.clone()).await?;
+    claim(&db.owner, agent.id).await?.context("a task")?;
+    new["parent_task_id"] = parent["id"].clone();
+    let child = result(&api.agent(&agent), "create_child_task", new).await?;
+    for task in [&parent, &child] {
+        assert_eq!(task["concurrency_key"], "acme");
+        assert_eq!(task["concurrency_limit"], 2);
+    }
+    let why = result(&user, "explain_task", json!({"task_id": child["id"]})).await?;
+    assert_eq!(why["concurrency"]["holders"][0]["id"], parent["id"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_action_may_proceed_once_and_only_after_a_user_approved_it() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

@@ -88,6 +88,7 @@ const ELSEWHERE: &[(&str, &str, &str)] = &[
 /// Names that need not name anything that is there, and why.
 const MADE_UP: &[(&str, &str)] = &[
     ("idempotency_key", "whoever calls makes it up"),
+    ("concurrency_key", "the caller chooses it"),
     (
         "delivery_id",
         "GitHub knows whether there is such a delivery",

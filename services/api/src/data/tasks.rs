@@ -32,7 +32,8 @@ macro_rules! task_columns {
             " as result, attempt, retry_count, max_retries, last_error, run_at, wake,
              lease_expires_at, timeout_seconds, estimated_cost_usd, is_flagged, traceparent,
              created_by, created_at, claimed_at, finished_at, trust::text as trust, repository,
-             replay_of, case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
+             replay_of, concurrency_key, concurrency_limit,
+             case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
             $waits_for,
             " end as waits_for"
         )
@@ -47,7 +48,8 @@ const CREATE: &str = concat!(
         $1, $2, title => $3, description => $4, priority => $5, payload => $6,
         parent_task_id => $7, service_id => $8, required_capabilities => $9, run_at => $10,
         max_retries => $11, estimated_cost_usd => $12, depends_on => $13, needs_approval => $14,
-        traceparent => $15, idempotency_key => $16, timeout_seconds => $17)"
+        traceparent => $15, idempotency_key => $16, timeout_seconds => $17,
+        concurrency_key => $18, concurrency_limit => $19)"
 );
 
 const UPDATE: &str = concat!(
@@ -125,6 +127,8 @@ pub async fn create(db: AsCaller<'_>, task: &NewTask) -> sqlx::Result<Task> {
         .bind(&task.traceparent)
         .bind(&task.idempotency_key)
         .bind(task.timeout_seconds)
+        .bind(&task.concurrency_key)
+        .bind(task.concurrency_limit)
         .fetch_one(db.connection)
         .await
 }

@@ -237,6 +237,32 @@ pub struct Why {
     /// The last five attempts that paid again for model calls of an earlier attempt.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_misses: Vec<ReplayMiss>,
+    /// Present for an unfinished task with a concurrency key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub concurrency: Option<Concurrency>,
+}
+
+/// The state of a task's concurrency key.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Concurrency {
+    pub key: String,
+    /// This task's limit.
+    pub limit: i32,
+    /// How many tasks of the key are running.
+    pub running: i64,
+    /// Whether this task is waiting for a slot.
+    pub waiting: bool,
+    /// At most ten of the running tasks that the caller may see.
+    pub holders: Vec<SlotHolder>,
+}
+
+/// A running task that holds a slot of a concurrency key.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SlotHolder {
+    pub id: Uuid,
+    /// The task's title.
+    pub name: String,
+    pub status: TaskStatus,
 }
 
 /// Where an attempt's model calls stopped being replayed.

@@ -78,6 +78,10 @@ pub struct Task {
     pub repository: Option<String>,
     /// The task that this one repeats.
     pub replay_of: Option<Uuid>,
+    /// Tasks of a project with the same key share a limit on how many run at once.
+    pub concurrency_key: Option<String>,
+    /// The most tasks of that key that run at once.
+    pub concurrency_limit: Option<i32>,
     /// Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
     /// `children`.
     pub waits_for: Option<String>,
@@ -123,6 +127,12 @@ pub struct NewTask {
     /// say.
     #[schema(minimum = 1, maximum = 2592000)]
     pub timeout_seconds: Option<i32>,
+    /// Tasks of a project with the same key share a limit on how many run at once.
+    #[schema(min_length = 1, max_length = 200)]
+    pub concurrency_key: Option<String>,
+    /// The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
+    #[schema(minimum = 1, maximum = 10000)]
+    pub concurrency_limit: Option<i32>,
     /// From the request's header.
     #[serde(skip)]
     pub idempotency_key: Option<String>,

@@ -72,6 +72,9 @@ pub struct Template {
     pub needs_approval: bool,
     pub max_retries: i32,
     pub timeout_seconds: Option<i32>,
+    /// The concurrency key of its tasks, which may contain placeholders.
+    pub concurrency_key: Option<String>,
+    pub concurrency_limit: Option<i32>,
     /// What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate.
     pub when_exhausted: String,
     pub compensate_with: Option<String>,

@@ -42,6 +42,11 @@ const FIELDS: &[Column] = &[
     ("last error", "last_error"),
 ];
 
+const CONCURRENCY_FIELDS: &[Column] = &[
+    ("concurrency key", "concurrency_key"),
+    ("concurrency limit", "concurrency_limit"),
+];
+
 /// What can be done with tasks.
 #[derive(Debug, Subcommand)]
 pub enum Task {
@@ -108,6 +113,17 @@ pub struct Create {
     /// Time limit of an attempt
     #[arg(long, value_name = "SECONDS")]
     timeout: Option<u32>,
+    /// Tasks with the same key share a limit on how many run at once
+    #[arg(long, value_name = "KEY")]
+    concurrency_key: Option<String>,
+    /// Maximum number of running tasks with that key [default: 1]
+    #[arg(
+        long,
+        value_name = "N",
+        requires = "concurrency_key",
+        allow_negative_numbers = true
+    )]
+    concurrency_limit: Option<i32>,
     /// Repeating the command with the same key creates no second task
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
@@ -148,7 +164,7 @@ pub async fn run(command: Task) -> Result<()> {
         Task::Show { id, format } => {
             let remote = Remote::to_read().await?;
             let id = remote.resolve(&id, &["task"]).await?;
-            format.fields(&remote.get(&format!("/api/tasks/{id}")).await?, FIELDS);
+            show(&remote.get(&format!("/api/tasks/{id}")).await?, format);
             Ok(())
         }
         Task::Cancel { id, reason } => change(&id, "cancel", json!({"reason": reason})).await,
@@ -178,6 +194,8 @@ async fn create(it: &Create) -> Result<()> {
         "needs_approval": it.needs_approval,
         "max_retries": it.max_retries,
         "timeout_seconds": it.timeout,
+        "concurrency_key": it.concurrency_key,
+        "concurrency_limit": it.concurrency_limit,
     }));
     let remote = remote.with_idempotency_key(it.idempotency_key.clone());
     let task = remote.post("/api/tasks", &body).await?;
@@ -188,12 +206,20 @@ async fn create(it: &Create) -> Result<()> {
     }
     if it.follow {
         let task = logs::follow(&remote, id.parse()?, it.format).await?;
-        it.format.fields(&task, FIELDS);
+        show(&task, it.format);
         if task["status"] != "DONE" {
             bail!("the task is {}", table::plain(&task["status"]));
         }
     }
     Ok(())
+}
+
+/// The concurrency labels are the longest, and would indent the values of every other task too.
+fn show(task: &Value, format: Format) {
+    match task["concurrency_key"].is_null() {
+        true => format.fields(task, FIELDS),
+        false => format.fields(task, &[FIELDS, CONCURRENCY_FIELDS].concat()),
+    }
 }
 
 async fn list(it: &List) -> Result<()> {

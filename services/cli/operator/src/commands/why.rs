@@ -50,6 +50,22 @@ struct Answer {
     approval_id: Option<Uuid>,
     #[serde(default)]
     replay_misses: Vec<Value>,
+    concurrency: Option<Concurrency>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Concurrency {
+    key: String,
+    limit: i32,
+    running: i64,
+    waiting: bool,
+    holders: Vec<Holder>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Holder {
+    id: Uuid,
+    name: String,
 }
 
 #[derive(Debug, Deserialize)]
@@ -167,6 +183,16 @@ impl Answer {
         lines.extend(self.movers.iter().map(Mover::line));
         let approval = self.approval_id.map(|id| format!("  approval {id}"));
         lines.extend(approval);
+        // While the task waits for a slot, the sentence and the movers already say this.
+        if let Some(it) = self.concurrency.as_ref().filter(|it| !it.waiting) {
+            lines.push(format!(
+                "  concurrency key {:?}: {} running, limit {}",
+                it.key, it.running, it.limit
+            ));
+            for Holder { id, name } in &it.holders {
+                lines.push(format!("    held by task {name:?} {id}"));
+            }
+        }
         for miss in &self.replay_misses {
             lines.push(output::one_line(&table::plain(&miss["explanation"])));
         }
