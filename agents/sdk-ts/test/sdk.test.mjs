@@ -41,6 +41,22 @@ async function approve(taskId) {
   await call(supervisor, "POST", `/approvals/${id}/decision`, { decision: "approve" });
 }
 
+test("a child runs under its parent's concurrency key while the parent waits", async () => {
+  const { run, create, capability } = await register();
+  const slot = { concurrency_key: capability, concurrency_limit: 1 };
+  const id = await create(slot);
+  let child;
+  async function handle(task) {
+    if (task.id !== id) return "synced";
+    child = await task.createChild("sync", { title: "Sync", required_capabilities: [capability], ...slot });
+    return (await task.waitForChildren())[0].result;
+  }
+
+  await run(handle, { maxTasks: 3 });
+  await assertTask(child.id, slot);
+  await assertTask(id, { status: "DONE", result: "synced" });
+});
+
 test("steps, waits, approvals and children happen once although responses are lost", async () => {
   const { agent, run, create } = await register({ fetch: losingResponses() });
   const helper = await register();

@@ -53,6 +53,26 @@ def test_a_child_waits_for_what_it_depends_on(agent: Agent, client: Client, task
     assert client.task(first.id).result == {"from": "first"}
 
 
+@pytest.mark.parametrize(("given", "limit"), [(None, 1), (2, 2)])
+def test_children_of_a_concurrency_key_run_up_to_its_limit(
+    agent: Agent, client: Client, task: Task, given: int | None, limit: int
+) -> None:
+    for _ in range(limit + 1):
+        child = client.create_task(
+            "Sync",
+            parent=task,
+            required_capabilities=[agent.capability],
+            concurrency_key=task.id,
+            concurrency_limit=given,
+        )
+        assert (child.concurrency_key, child.concurrency_limit) == (task.id, limit)
+
+    running = client.claim(max_tasks=10)
+    assert len(running) == limit
+    client.complete(running[0])
+    assert [claimed.id for claimed in client.claim(max_tasks=10)] == [child.id]
+
+
 def test_a_key_creates_one_child_however_often_it_is_used(
     agent: Agent, client: Client, task: Task
 ) -> None:

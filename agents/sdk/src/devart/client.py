@@ -369,6 +369,8 @@ class Client(
         service_id: str | None = None,
         estimated_cost_usd: Decimal | int | str | None = None,
         timeout_seconds: int | None = None,
+        concurrency_key: str | None = None,
+        concurrency_limit: int | None = None,
         key: str | None = None,
     ) -> TaskRecord:
         """Create a task. An agent can create only children of a task that it is running.
@@ -390,6 +392,9 @@ class Client(
             estimated_cost_usd: dollars to reserve on that service when the task is claimed. The
                 task waits until the budget allows it. A float is refused.
             timeout_seconds: the time limit of one attempt, up to 30 days; None for no limit.
+            concurrency_key: tasks with the same key share a limit on how many run at once. Up to
+                200 characters. It is not inherited from the parent.
+            concurrency_limit: the most tasks of that key that run at once; None means 1.
             key: an idempotency key among the parent's children, so that a retry of the parent finds
                 this task again. Up to 150 printable ASCII characters.
 
@@ -421,6 +426,10 @@ class Client(
             body["timeout_seconds"] = arguments.whole(
                 "timeout_seconds", timeout_seconds, 1, _MAX_TIMEOUT_SECONDS
             )
+        if concurrency_key is not None:
+            body["concurrency_key"] = arguments.identifier("concurrency_key", concurrency_key)
+        if concurrency_limit is not None:
+            body["concurrency_limit"] = arguments.whole("concurrency_limit", concurrency_limit, 1)
         # A lost answer is asked for again, so there is a key in any case.
         arguments.idempotency_key("key", key)
         name = None if key is None else f"child-{parent.id if parent else None}-{key}"

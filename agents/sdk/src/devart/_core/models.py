@@ -164,6 +164,8 @@ class TaskRecord:
         service_id: the service to bill.
         estimated_cost_usd: dollars reserved when it is claimed.
         trust: `internal`, or `external` if it contains untrusted input.
+        concurrency_key: its concurrency key, if any.
+        concurrency_limit: the most tasks of that key that run at once.
     """
 
     id: str
@@ -179,6 +181,8 @@ class TaskRecord:
     service_id: str | None
     estimated_cost_usd: Decimal | None
     trust: str = "internal"
+    concurrency_key: str | None = None
+    concurrency_limit: int | None = None
 
     @classmethod
     def from_json(cls, row: Mapping[str, Any]) -> TaskRecord:
@@ -197,6 +201,8 @@ class TaskRecord:
             service_id=row.get("service_id"),
             estimated_cost_usd=_optional_money(row.get("estimated_cost_usd")),
             trust=row.get("trust", "internal"),
+            concurrency_key=row.get("concurrency_key"),
+            concurrency_limit=row.get("concurrency_limit"),
         )
 
 
