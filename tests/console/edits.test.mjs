@@ -74,3 +74,30 @@ test("actions of a kind are approved once, and asked about again when that is en
   await row.getByText("Revoked").waitFor();
   assert.ok(!isOpen());
 });
+
+test("a task is created with a concurrency key, and its page links the key's holders", async () => {
+  sql(`select devart.set_setting('lease_seconds', '3600');
+    select devart.register_agent('syncer');
+    select devart.create_task(t, priority => 'CRITICAL', concurrency_key => 'customer:acme', concurrency_limit => 2)
+    from unnest(array['Sync contacts', 'Sync orders']) t`);
+  sql("select devart.claim_tasks(id, 2) from devart.agents where name = 'syncer'");
+  const page = await signedIn("supervisor", "/tasks");
+  await page.getByRole("button", { name: "Create task" }).click();
+  const form = page.getByRole("dialog");
+  await form.getByLabel("Title").fill("Sync refunds");
+  await form.getByRole("button", { name: "More settings" }).click();
+  await form.getByLabel("Concurrency limit").fill("2");
+  await form.getByRole("button", { name: "Create task" }).click();
+  await form.getByText("Enter the key that the limit applies to.").waitFor();
+  await form.getByLabel("Concurrency key").fill("customer:acme");
+  await form.getByRole("button", { name: "Create task" }).click();
+  const created = () => sql("select id from devart.tasks where title = 'Sync refunds'");
+  await until("the task exists", () => created() !== "");
+
+  await page.goto(`/tasks/${created()}`);
+  await page.getByText('"customer:acme": 2 running, limit 2').waitFor();
+  await page.getByText("customer:acme", { exact: true }).waitFor();
+  await page.getByRole("link", { name: "Sync contacts" }).click();
+  const holders = page.getByText("Concurrency key held by").locator("..");
+  await holders.getByRole("link", { name: "Sync orders" }).waitFor();
+});

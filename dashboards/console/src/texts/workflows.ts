@@ -64,6 +64,8 @@ export const texts = {
   whenUnmet: "If the condition is false",
   forEach: "For each item in",
   parallel: "Maximum in parallel",
+  concurrencyKey: "Concurrency key",
+  concurrencyLimit: "Concurrency limit",
   capabilities: "Required capabilities",
   approval: "Approval",
   needsApproval: "Required for each task",

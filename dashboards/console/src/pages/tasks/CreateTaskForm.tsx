@@ -12,7 +12,10 @@ export function CreateTaskForm({ onClose }: { onClose: () => void }) {
   const { announce } = useTaskActions();
   const form = useForm({
     initial: emptyTask,
-    check: ({ title }) => ({ title: title.trim() ? undefined : texts.missingTitle }),
+    check: ({ title, concurrency_key: key, concurrency_limit: limit }) => ({
+      title: title.trim() ? undefined : texts.missingTitle,
+      concurrency_key: limit === null || key.trim() ? undefined : texts.missingKey,
+    }),
     submit: (values, key) =>
       api.post("/api/tasks", { body: { ...newTask(values), needs_approval: needsApproval }, key }),
     touches: ["tasks", "overview"],
@@ -23,7 +26,7 @@ export function CreateTaskForm({ onClose }: { onClose: () => void }) {
   });
   return (
     <FormDialog open onOpenChange={onClose} form={form} title={texts.createTitle} action={texts.create}>
-      <TaskFields form={form}>
+      <TaskFields form={form} isNew>
         <Checkbox
           label={texts.fields.approval}
           value={needsApproval}

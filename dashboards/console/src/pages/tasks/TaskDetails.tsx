@@ -129,6 +129,8 @@ function Facts({ task }: { task: Task }) {
           </span>,
         ],
         task.repository && [texts.repository, task.repository],
+        task.concurrency_key && [texts.concurrencyKey, task.concurrency_key],
+        task.concurrency_key && [texts.concurrencyLimit, task.concurrency_limit],
       ]}
     />
   );

@@ -20,11 +20,13 @@ interface TaskFieldsProps {
   form: Form<TaskValues>;
   /** Begins with all settings. */
   isWhole?: boolean;
+  /** Adds the settings that cannot be changed later. */
+  isNew?: boolean;
   children?: ReactNode;
 }
 
 /** The inputs of a task: what nearly every task needs, then the rest on demand. */
-export function TaskFields({ form, isWhole = false, children }: TaskFieldsProps) {
+export function TaskFields({ form, isWhole = false, isNew = false, children }: TaskFieldsProps) {
   const [isOpen, setOpen] = useState(isWhole);
   const { fields } = texts;
   const capabilities = useOptions("capability");
@@ -55,7 +57,7 @@ export function TaskFields({ form, isWhole = false, children }: TaskFieldsProps)
         {(bind) => <JsonInput rows={4} {...bind} />}
       </Field>
       {isOpen ? (
-        <Settings form={form} />
+        <Settings form={form} isNew={isNew} />
       ) : (
         <Button kind="quiet" size="sm" className="self-start" onClick={() => setOpen(true)}>
           {fields.more}
@@ -89,7 +91,7 @@ function ServiceField({ form }: { form: Form<TaskValues> }) {
   );
 }
 
-function Settings({ form }: { form: Form<TaskValues> }) {
+function Settings({ form, isNew }: { form: Form<TaskValues>; isNew: boolean }) {
   const { fields } = texts;
   return (
     <div className="grid gap-4 sm:grid-cols-2">
@@ -105,6 +107,16 @@ function Settings({ form }: { form: Form<TaskValues> }) {
       <Field form={form} name="timeout_seconds" label={fields.timeout} optional>
         {(bind) => <NumberInput min={1} after={fields.seconds} {...bind} />}
       </Field>
+      {isNew && (
+        <>
+          <Field form={form} name="concurrency_key" label={texts.concurrencyKey} hint={fields.keyHint} optional>
+            {(bind) => <Input {...bind} />}
+          </Field>
+          <Field form={form} name="concurrency_limit" label={texts.concurrencyLimit} hint={fields.limitHint} optional>
+            {(bind) => <NumberInput min={1} max={10_000} {...bind} />}
+          </Field>
+        </>
+      )}
     </div>
   );
 }

@@ -4,18 +4,24 @@ import { texts } from "@/texts/tasks";
 import { Duration, formatExactTime, Mark, Skeleton, taskMark, Time, Tooltip } from "@/ui";
 import { isFinished, type Task } from "./task";
 
+const POLL_MS = 5_000;
+
 /** What a task waits for, since when, and who can move it on. */
 export function WhyNotDone({ task }: { task: Task }) {
   const isOver = isFinished(task.status) && task.status !== "FAILED";
   const why = useQuery({
     ...apiQuery("/api/tasks/{id}/why", { path: { id: task.id } }),
     enabled: !isOver,
+    // A key's holders change without any change to this task.
+    refetchInterval: !!task.concurrency_key && !isFinished(task.status) && POLL_MS,
   });
   if (isOver) return null;
   if (why.data === undefined) return why.isError ? null : <Skeleton height={88} />;
-  const { since, until, starved_since: starved, approval_id: approval } = why.data;
+  const { since, until, starved_since: starved, approval_id: approval, concurrency } = why.data;
   // The line above already says when.
   const movers = why.data.movers.filter(({ kind }) => kind !== "time");
+  // While the task waits for a slot, the holders are its movers.
+  const holders = concurrency && !concurrency.waiting ? concurrency.holders : [];
   return (
     <section aria-label={texts.why} className="flex flex-col gap-2 rounded border bg-surface p-3 text-sm">
       <Mark state={taskMark(task.status)} label={<h2 className="font-medium">{texts.why}</h2>} />
@@ -47,6 +53,16 @@ export function WhyNotDone({ task }: { task: Task }) {
             <MoverName key={at} mover={mover} />
           ))}
           {approval && <PageLink to="/inbox">{texts.decide}</PageLink>}
+        </div>
+      )}
+      {holders.length > 0 && (
+        <div className="flex flex-wrap items-center gap-x-3 gap-y-1 border-t pt-2 text-xs">
+          <span className="text-muted">{texts.holders}</span>
+          {holders.map(({ id, name }) => (
+            <EntityLink key={id} kind="task" id={id} className="max-w-60">
+              {name}
+            </EntityLink>
+          ))}
         </div>
       )}
     </section>

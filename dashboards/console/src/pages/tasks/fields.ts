@@ -14,6 +14,8 @@ export interface TaskValues {
   /** As `<input type="datetime-local">` has it. */
   run_at: string;
   timeout_seconds: number | null;
+  concurrency_key: string;
+  concurrency_limit: number | null;
 }
 
 export const emptyTask: TaskValues = {
@@ -27,6 +29,8 @@ export const emptyTask: TaskValues = {
   max_retries: 3,
   run_at: "",
   timeout_seconds: null,
+  concurrency_key: "",
+  concurrency_limit: null,
 };
 
 export function valuesOf(task: Task): TaskValues {
@@ -41,12 +45,15 @@ export function valuesOf(task: Task): TaskValues {
     max_retries: task.max_retries,
     run_at: task.run_at ? localTime(task.run_at) : "",
     timeout_seconds: task.timeout_seconds ?? null,
+    concurrency_key: task.concurrency_key ?? "",
+    concurrency_limit: task.concurrency_limit ?? null,
   };
 }
 
 /** A new task; what was left empty is left out. */
 export function newTask(values: TaskValues): Schemas["NewTask"] {
   const { title, payload, priority } = values;
+  const concurrencyKey = values.concurrency_key.trim();
   return {
     title: title.trim(),
     payload: payload ?? {},
@@ -58,6 +65,8 @@ export function newTask(values: TaskValues): Schemas["NewTask"] {
     ...(values.max_retries !== null && { max_retries: values.max_retries }),
     ...(values.run_at && { run_at: new Date(values.run_at).toISOString() }),
     ...(values.timeout_seconds !== null && { timeout_seconds: values.timeout_seconds }),
+    ...(concurrencyKey && { concurrency_key: concurrencyKey }),
+    ...(values.concurrency_limit !== null && { concurrency_limit: values.concurrency_limit }),
   };
 }
 

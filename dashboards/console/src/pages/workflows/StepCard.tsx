@@ -16,6 +16,8 @@ export function StepCard({ step }: { step: Schemas["Template"] }) {
           !!step.condition && [texts.whenUnmet, texts.unmet[step.when_unmet] ?? step.when_unmet],
           isListed && [texts.forEach, <Expression key="each" text={step.for_each ?? ""} />],
           isListed && !!step.max_parallel && [texts.parallel, step.max_parallel],
+          !!step.concurrency_key && [texts.concurrencyKey, <Expression key="key" text={step.concurrency_key} />],
+          !!step.concurrency_key && [texts.concurrencyLimit, step.concurrency_limit ?? 1],
           step.required_capabilities.length > 0 && [
             texts.capabilities,
             <span key="can" className="flex flex-wrap gap-1">
