@@ -27,6 +27,7 @@ nav:
       - guides/python.md
       - guides/typescript.md
       - guides/tasks.md
+      - guides/concurrency.md
       - guides/steps.md
       - guides/logs.md
       - guides/budgets.md

@@ -92,6 +92,26 @@ async fn tasks() -> Result<()> {
 }
 
 #[tokio::test]
+async fn concurrency() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = db.person("admin").await?;
+    let token = admin.token().expect("a user has a token");
+    let before = format!("export DEVART_TOKEN={token}");
+    let guide = include_str!("../../docs/guides/concurrency.md");
+    let printed = follow_with(&db, &api, guide, &before).await?;
+    assert_printed(
+        &printed,
+        &[
+            "(2 rows)",
+            r#""customer:acme": 2 running, limit 2."#,
+            r#"waiting on task "Sync orders""#,
+        ],
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn projects() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
