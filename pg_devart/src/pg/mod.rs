@@ -16,7 +16,7 @@ mod partition;
 pub mod planner;
 pub mod private_lock;
 pub mod raw_json;
-mod relations;
+pub mod relations;
 pub mod session_user;
 pub mod shared_memory;
 pub mod snapshot;

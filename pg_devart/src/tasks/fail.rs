@@ -11,6 +11,7 @@ use super::outcome::{self, Outcome, changes_leased_task, outcome_columns};
 use super::trust;
 use crate::caller;
 use crate::error::{Error, given};
+use crate::pg::relations;
 use crate::pg::spi::{self, Session, statement};
 use crate::settings;
 
@@ -26,6 +27,15 @@ statement!(
     FAIL,
     concat!(include_str!("fail.sql"), outcome_columns!()),
     [UUIDOID, TEXTOID, FLOAT8OID]
+);
+statement!(
+    REQUEUE_RATE_LIMITED,
+    concat!(
+        "select ",
+        outcome_columns!(),
+        " from devart_private.requeue_rate_limited($1) t"
+    ),
+    [UUIDOID]
 );
 statement!(
     RETRY_LATE,
@@ -59,6 +69,9 @@ changes_leased_task! {
         let failed = spi::connect(|session| {
             let (retry_count, max_retries) =
                 lock_failing(session, task_id, lease_token, agent)?;
+            if retryable && let Some(requeued) = requeue_rate_limited(session, task_id) {
+                return Ok(requeued);
+            }
             let failure = Failure { retry_count, max_retries, retryable, retry_after };
             let backoff = settings::current(session).retry;
             let delay = failure.retry_delay(backoff, rand::random(), |seconds| {
@@ -93,6 +106,16 @@ fn lock_failing(
             .ok_or_else(|| lease_refusal::explain(session, task_id, agent))?;
         let count = |column| row.required::<i32>(column).unsigned_abs();
         Ok((count(1), count(2)))
+    })
+}
+
+/// Requeues the task without using a retry, if a rate limit has refused a call of this attempt.
+fn requeue_rate_limited(session: &Session, task_id: Uuid) -> Option<Outcome> {
+    // The extension is upgraded before the schema.
+    relations::find(c"devart_private", c"rate_limited_requests")?;
+    REQUEUE_RATE_LIMITED.with(|statement| {
+        let rows = statement.rows(session, &[task_id.into()]);
+        rows.first().map(|row| outcome::read(&row))
     })
 }
 

@@ -33,7 +33,8 @@ pub struct Config {
     )]
     pub hold_seconds: u32,
 
-    /// How long a call waits when only the holds of other calls keep it from its budget.
+    /// How long a call waits for a rate limit, or when only the holds of other calls keep it from
+    /// its budget.
     #[arg(
         long,
         env = "GATEWAY_WAIT_SECONDS",

@@ -129,6 +129,7 @@ impl GatewayError {
                 );
                 Self::new(StatusCode::BAD_REQUEST, "price_unknown", message)
             }
+            "rate_limited" | "request_too_large" => Self::over_rate_limit(refusal),
             "service_deferred" => Self::rate_limited(refusal, model),
             "too_much_held" if refusal.scope == "agent" => Self::rate_limited(refusal, model),
             _ => Self::over_budget(refusal, model),
@@ -143,6 +144,29 @@ impl GatewayError {
             headers: vec![("retry-after", seconds.to_string())],
             ..Self::transient(StatusCode::TOO_MANY_REQUESTS, "rate_limited", message)
         }
+    }
+
+    fn over_rate_limit(refusal: &Refusal) -> Self {
+        let reason = &refusal.reason;
+        let mut error = match refusal.retry_after {
+            Some(seconds) => {
+                let message = format!("Rate-limited: {reason}. Retry in {seconds} s.");
+                Self {
+                    headers: vec![("retry-after", seconds.to_string())],
+                    ..Self::transient(StatusCode::TOO_MANY_REQUESTS, "rate_limited", message)
+                }
+            }
+            None => {
+                let message = format!(
+                    "With its output cap, {reason}. Shorten the input, lower max_tokens, or raise \
+                     the limit."
+                );
+                Self::new(StatusCode::BAD_REQUEST, "over_token_limit", message)
+            }
+        };
+        let name = refusal.rate_limit.clone().unwrap_or_default();
+        error.headers.push(("x-devart-rate-limit", name));
+        error
     }
 
     fn over_budget(refusal: &Refusal, model: &str) -> Self {

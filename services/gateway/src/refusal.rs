@@ -20,6 +20,8 @@ pub struct Refusal {
     pub remaining_usd: Option<Decimal>,
     pub least_usd: Option<Decimal>,
     pub retry_after: Option<i64>,
+    /// The rate limit that refused, such as `key.tokens_per_minute`.
+    pub rate_limit: Option<String>,
     pub task_status: Option<String>,
     pub approval_id: Option<Uuid>,
 }

@@ -20,6 +20,10 @@ use crate::tags::Tags;
 const LARGEST_RESULT: usize = 8 * 1024 * 1024;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The longest wait for a rate limit. MCP clients have short timeouts.
+const LIMIT_WAIT: Duration = Duration::from_secs(10);
+const LIMIT_POLL_INTERVAL: Duration = Duration::from_millis(250);
+
 /// How often, a second apart, the record of a call is retried while the database is unavailable.
 const FINISH_ATTEMPTS: u32 = 300;
 
@@ -50,6 +54,7 @@ impl Call {
         };
         let error = loop {
             state.connected = session.is_some();
+            state.may_wait = started.elapsed() < LIMIT_WAIT.min(self.gateway.hold_wait);
             let verdict = server
                 .store
                 .begin(caller, &server.name, &tool, &canonical, &state);
@@ -79,6 +84,12 @@ impl Call {
                         "The tool {tool} did not run. It needs approval, which cannot be requested \
                          while another step of the task is running. Call it again."
                     );
+                }
+                Verdict::WaitForLimit => {
+                    tokio::time::sleep(LIMIT_POLL_INTERVAL).await;
+                    if self.abandoned.is_cancelled() {
+                        break format!("The tool {tool} did not run: its server is rate-limited.");
+                    }
                 }
                 Verdict::Running { call_id } => {
                     state.awaited_id = Some(call_id);

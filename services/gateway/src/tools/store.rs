@@ -25,6 +25,7 @@ pub struct CallState {
     pub resumed: bool,
     pub tags: Tags,
     pub connected: bool,
+    pub may_wait: bool,
     pub connect_error: Option<String>,
     pub awaited_id: Option<Uuid>,
 }
@@ -45,6 +46,7 @@ pub enum Verdict {
         call_id: Uuid,
     },
     Busy,
+    WaitForLimit,
     Connect,
     Unauthenticated,
 }
