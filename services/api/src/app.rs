@@ -71,6 +71,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::holds::router())
         .merge(routes::prices::router())
         .merge(routes::budgets::router())
+        .merge(routes::rate_limits::router())
         .merge(routes::gateway::router())
         .merge(routes::deployments::router())
         .merge(routes::gateway_keys::router())
@@ -240,6 +241,7 @@ mod tests {
             ("/api/budgets", "get post"),
             ("/api/budgets/{id}", "put delete"),
             ("/api/budgets/member-default", "get put"),
+            ("/api/rate-limits", "get put"),
             ("/api/services/{id}/sharing", "put"),
             ("/api/analytics/report", "get"),
             ("/api/analytics/report/csv", "get"),

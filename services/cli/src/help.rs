@@ -32,6 +32,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "model add smart --provider openai --upstream gpt-5-mini --budget 20/day",
             "service add search-api --budget 10/day",
             "budget set agent reviewer 5/day",
+            "limit set agent reviewer --rpm 60 --tpm 200000",
             "tool ask 'github/create_*'",
             "task create 'Summarize the report' --capability summarize --follow",
             "workflow run research --var 'question=What is a lease?' --follow",

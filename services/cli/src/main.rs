@@ -12,7 +12,7 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, group, key, knowledge, login,
+    agent, approval, backup, budget, call, costs, github, group, key, knowledge, limit, login,
     marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
     service_account, settings, slack, stop, task, telegram, token, tool, user, webhook, whoami,
     why, workflow,
@@ -76,6 +76,9 @@ enum Command {
     /// Budgets of agents, tasks, runs, users and the installation
     #[command(subcommand)]
     Budget(budget::Budget),
+    /// Rate limits of keys, agents, projects, deployments and tool servers
+    #[command(subcommand)]
+    Limit(limit::Limit),
     /// The tools of MCP servers, and which of them need approval
     #[command(subcommand)]
     Tool(tool::Tool),
@@ -235,6 +238,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,
         Command::Budget(command) => budget::run(command).await,
+        Command::Limit(command) => limit::run(command).await,
         Command::Tool(command) => tool::run(command).await,
         Command::Key(command) => key::run(command).await,
         Command::Group(command) => group::run(command).await,

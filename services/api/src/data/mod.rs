@@ -31,6 +31,7 @@ pub mod page;
 pub mod people;
 pub mod prices;
 pub mod projects;
+pub mod rate_limits;
 pub mod runs;
 pub mod sandboxes;
 pub mod saved_views;

@@ -34,6 +34,7 @@ pub mod price;
 pub mod project;
 pub mod published_key;
 mod published_schema;
+pub mod rate_limit;
 pub mod run;
 pub mod sandbox;
 pub mod saved_view;

@@ -30,6 +30,7 @@ pub mod postgrest;
 pub mod prices;
 pub mod projects;
 pub mod published_keys;
+pub mod rate_limits;
 pub mod realtime;
 pub mod runs;
 pub mod sandboxes;

@@ -120,7 +120,7 @@ fn print_member_default(budget: &Value) {
 }
 
 /// The id of the project or active key with this name or short id.
-async fn find(remote: &Remote, kind: &str, given: &GivenId) -> Result<Uuid> {
+pub(super) async fn find(remote: &Remote, kind: &str, given: &GivenId) -> Result<Uuid> {
     let items = match kind {
         "key" => remote.all("/api/keys").await?,
         _ => serde_json::from_value::<Vec<Value>>(

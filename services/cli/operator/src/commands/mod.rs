@@ -10,6 +10,7 @@ pub mod github;
 pub mod group;
 pub mod key;
 pub mod knowledge;
+pub mod limit;
 pub mod login;
 pub mod marketplace;
 pub mod migrate;
