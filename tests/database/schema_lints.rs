@@ -161,6 +161,11 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.cost_report devart.reads_shared_costs devart.shared_services devart.usage_by",
         "adds up only for who may see it, from sums that policies would have read row by row",
     ),
+    (
+        DEFINER,
+        "devart.rate_limits devart.set_rate_limit",
+        "members read and admins set; the limits and their counts are in private tables",
+    ),
     (DEFINER, "devart.search_terms", "reads no table; only calls a private function on its argument"),
     (
         DEFINER,

@@ -11,6 +11,7 @@ mod key_files;
 mod keys;
 mod models;
 mod outcomes;
+mod rate_limits;
 mod record;
 mod replay;
 mod requests;

@@ -89,3 +89,27 @@ async fn a_model_that_the_gateway_or_the_provider_does_not_know_is_not_retried()
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_command_that_exits_after_a_429_uses_no_retry() -> Result<()> {
+    let world = World::start().await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let limit = json!({"scope": "project", "requests_per_minute": 1});
+    world
+        .admin
+        .put("/api/rate-limits", limit)
+        .await?
+        .expect(204);
+    let script = format!("{PRELUDE}while True: chat('smart')");
+    let _runner = world.command(&["--", "python3", "-c", &script])?.spawn()?;
+    let id = world
+        .create(json!({"title": "t", "max_retries": 0}))
+        .await?;
+    let task = world.reaches(id, "SCHEDULED").await;
+    assert_eq!(task.retry_count, 0);
+    assert!(
+        task.last_error
+            .is_some_and(|it| it.starts_with("Rate-limited"))
+    );
+    Ok(())
+}

@@ -7,6 +7,7 @@ mod functions;
 mod keys;
 mod money;
 mod projects;
+mod rate_limits;
 mod replay_misses;
 mod rules;
 

@@ -57,6 +57,19 @@ test("a child runs under its parent's concurrency key while the parent waits", a
   await assertTask(id, { status: "DONE", result: "synced" });
 });
 
+test("a task that meets a rate limit is requeued and uses no retry", async () => {
+  const { id: scope_id, run, create } = await register();
+  await admin("PUT", "/rate-limits", { scope: "agent", scope_id, requests_per_minute: 1 });
+  const id = await create({ max_retries: 0 });
+  await run(async (task) => {
+    const openai = new OpenAI({ ...(await task.gateway()), maxRetries: 0 });
+    for (let n = 0; n < 5; n++) await openai.responses.create({ model: "mock", input: "Hi" });
+  });
+  const task = await assertTask(id, { status: "SCHEDULED", retry_count: 0 });
+  assert.match(task.last_error, /^Rate-limited: the agent/);
+  await admin("POST", `/tasks/${id}/cancel`, {});
+});
+
 test("steps, waits, approvals and children happen once although responses are lost", async () => {
   const { agent, run, create } = await register({ fetch: losingResponses() });
   const helper = await register();

@@ -415,6 +415,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.unflag_task(t.id, 'why') from devart.tasks t where t.title = 'open'"),
     ("service_role", "delete from devart.service_registry where name = 'third'"),
     // tools
+    ("authenticated", "select devart.set_rate_limit('project', null, 1000)"),
+    ("authenticated", "select count(*) from devart.rate_limits()"),
     ("authenticated", "select devart.delete_tool_rule((devart.set_tool_rule('s/*', 'ask')).id)"),
     ("devart_owner", "select devart_private.report_tool_server('s', false, true, '[{\"name\": \"t\", \"effect\": \"pure\"}]', null)"),
     ("devart_owner", "select devart_private.finish_server_call(a.call_id, 'succeeded', '{}', null, false),

@@ -985,6 +985,15 @@ pub const MAY: &[(&str, &str)] = &[
     ("select from devart.my_allowance()", "-+++-------"),
     ("select devart.request_allowance(1)", "-+++-------"),
     ("select devart.store_personal_prompts(true)", "---+-------"),
+    ("read: select from devart.rate_limits()", "-+++----++-"),
+    (
+        "select devart.set_rate_limit('agent', '{agent}', 60)",
+        "---+-----+-",
+    ),
+    (
+        "select devart.set_rate_limit('project', null, 60)",
+        "---+-----+-",
+    ),
     ("read: select from devart.tool_rules", "-+++----++-"),
     ("read: select from devart.tool_calls", "-++++--+++-"),
     ("select devart.set_tool_rule('a/*', 'allow')", "---+-------"),

@@ -400,6 +400,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}", "error": "e"}"#,
         "----+--+---",
     ),
+    ("GET", "/api/rate-limits", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/rate-limits",
+        r#"{"scope": "agent", "scope_id": "{me}", "requests_per_minute": 60}"#,
+        "---+-----+-",
+    ),
     ("GET", "/api/tools", "", "-+++----++-"),
     (
         "PUT",

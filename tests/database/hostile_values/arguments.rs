@@ -24,6 +24,8 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("cost_report.groups", "'{project}'"),
     ("set_member_budget.budget_usd", "50"),
     ("set_member_budget.period", "'month'"),
+    ("set_rate_limit.scope", "'agent'"),
+    ("set_rate_limit.scope_id", "<agent.id>"),
     ("share_service.shared", "true"),
     ("share_service.projects", "'{default}'"),
     ("usage_by.groups", "'{day}'"),

@@ -29,6 +29,9 @@ with named (kind, thing) as (
     select 'webhook message', jsonb_build_object('id', m -> 'id')
     from devart.webhook_endpoints() e, devart.webhook_messages((e ->> 'id')::uuid) m
     union all
+    select 'rate limit', jsonb_build_object('scope', l.scope, 'scope_id', l.id)
+    from devart_private.rate_limits l
+    union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c

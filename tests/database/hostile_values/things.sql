@@ -133,6 +133,7 @@ from generate_series(1, 30) n,
     devart.create_webhook_endpoint('http://hook.invalid/' || n, '{run.failed}') e;
 
 -- Tools, and requests for budget
+select devart.set_rate_limit('agent', a.id, 1000) from devart.agents a where a.name like 'named %';
 select devart.set_tool_rule('server/tool' || n, 'ask') from generate_series(1, 30) n;
 insert into devart.tool_servers select id, name from devart.service_registry;
 insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;

@@ -1,6 +1,7 @@
 //! A mock model provider: OpenAI's and Anthropic's routes, streamed and not. It obeys the output cap
 //! and counts what it serves. A request can script its reply (`script.rs`).
 
+mod quota;
 mod reply;
 mod script;
 mod strict;
@@ -25,6 +26,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
 use crate::server::lock;
+use quota::Quota;
 use reply::{Format, Reply};
 use script::Script;
 
@@ -53,6 +55,7 @@ struct Log {
     latest: Option<Received>,
     is_strict: bool,
     refusals: u64,
+    quota: Option<Quota>,
     next_body: Option<String>,
 }
 
@@ -95,7 +98,20 @@ impl MockProvider {
         lock(&self.log).is_strict = true;
     }
 
-    /// How many requests the strict mode has refused.
+    /// Starts a new minute, and from now on responds 429 above these rates per minute.
+    pub fn set_quota(&self, requests: usize, tokens: u64) {
+        lock(&self.log).quota = Some(Quota::new(requests, tokens));
+    }
+
+    /// How much of its quota is used, from 0 to 1.
+    pub fn quota_used(&self) -> f64 {
+        lock(&self.log)
+            .quota
+            .as_ref()
+            .map_or(0.0, Quota::share_used)
+    }
+
+    /// How many requests the strict mode and the quota have refused.
     pub fn refusals(&self) -> u64 {
         lock(&self.log).refusals
     }
@@ -135,7 +151,8 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     let is_strict = script.is_strict || lock(&log).is_strict;
     let refusal = is_strict
         .then(|| strict::refusal(&path, &headers, &request, input_tokens))
-        .flatten();
+        .flatten()
+        .or_else(|| over_quota(&log, &request, input_tokens));
     lock(&log).refusals += u64::from(refusal.is_some());
     lock(&log).latest = Some(Received { uri, headers, body });
     if let Some(failure) = refusal.or(failure) {
@@ -172,6 +189,11 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
         tokio::time::sleep(reply.script.delay * reply.output_tokens() as u32).await;
     }
     Json(reply.whole()).into_response()
+}
+
+fn over_quota(log: &Shared, request: &Value, input_tokens: u64) -> Option<Response> {
+    let fits = lock(log).quota.as_mut()?.admits(request, input_tokens);
+    (!fits).then(|| failure(StatusCode::TOO_MANY_REQUESTS, &HeaderMap::new()))
 }
 
 fn count(log: &Shared, calls: u64, input_tokens: u64, output_tokens: u64) {
