@@ -30,6 +30,7 @@ export const texts = {
     knowledge_base: "document",
     marketplace_items: "marketplace item",
     models: "model",
+    rate_limits: "rate limit",
     schedules: "schedule",
     service_account_keys: "service account key",
     service_accounts: "service account",

@@ -149,7 +149,7 @@ function limitsOf(values: Values) {
 }
 
 /** Those whose budget it may be, by name. */
-async function find(scope: Exclude<Scope, "total" | "project">, words: string): Promise<Option[]> {
+export async function find(scope: Exclude<Scope, "total" | "project">, words: string): Promise<Option[]> {
   const has = (name: string) => name.toLowerCase().includes(words.trim().toLowerCase());
   switch (scope) {
     case "agent": {

@@ -1,10 +1,12 @@
 import { Plus } from "lucide-react";
 import { useState } from "react";
 import { Page, useCommands } from "@/app";
+import { texts as rateLimits } from "@/texts/rate-limits";
 import { texts } from "@/texts/services";
 import { Button, Tabs } from "@/ui";
 import { BudgetForm } from "./BudgetForm";
 import { BudgetsPanel } from "./BudgetsPanel";
+import { RateLimitsPanel } from "./RateLimitsPanel";
 import { ServiceForm } from "./ServiceForm";
 import { ServiceStatusPanel } from "./ServiceStatusPanel";
 
@@ -40,6 +42,7 @@ export default function ServicesPage() {
             content: <ServiceStatusPanel add={addService} />,
           },
           { id: "budgets", label: texts.budgets, content: <BudgetsPanel add={addBudget} /> },
+          { id: "rate-limits", label: rateLimits.title, content: <RateLimitsPanel /> },
         ]}
       />
       {adding === "service" && <ServiceForm onClose={close} />}
