@@ -31,6 +31,7 @@ nav:
       - guides/steps.md
       - guides/logs.md
       - guides/budgets.md
+      - guides/rate-limits.md
       - guides/costs.md
       - guides/projects.md
       - guides/approvals.md
