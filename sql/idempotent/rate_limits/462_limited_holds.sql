@@ -129,11 +129,13 @@ create or replace function devart_private.refuse_over_limit(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_may_wait and devart_private.is_brief_refusal(p_refusal) then
-        return '{"verdict": "wait_for_holds"}';
-    elsif p_refusal ->> 'code' = 'rate_limited' then
+    -- Also for a call that waits, since its client may time out.
+    if p_refusal ->> 'code' = 'rate_limited' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.request_digest, p_refusal);
+    end if;
+    if p_may_wait and devart_private.is_brief_refusal(p_refusal) then
+        return '{"verdict": "wait_for_holds"}';
     end if;
     return p_refusal || '{"verdict": "refused"}';
 end

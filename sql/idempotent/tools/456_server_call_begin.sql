@@ -56,11 +56,11 @@ begin
         p_call.id := v_hold ->> 'call_id';
         return devart_private.start_tool_call(p_call, p_decision);
     elsif v_hold ? 'rate_limit' then
+        perform devart_private.note_rate_limited(
+            p_call.task_id, p_call.attempt, p_call.digest, v_hold);
         if p_may_wait and devart_private.is_brief_refusal(v_hold) then
             return '{"verdict": "wait_for_limit"}';
         end if;
-        perform devart_private.note_rate_limited(
-            p_call.task_id, p_call.attempt, p_call.digest, v_hold);
         return devart_private.record_tool_call(p_call, 'refused', 'refused', format(
             'The tool %s did not run: %s. Retry in %s s.', p_call.tool, v_hold ->> 'reason',
             v_hold ->> 'retry_after'));
