@@ -47,3 +47,25 @@ test("each budget shows how much of it is used, and a name instead of an id", as
   await page.getByRole("navigation").getByRole("link", { name: "Audit" }).click();
   await page.getByText("Added budget for agent writer").waitFor();
 });
+
+test("an admin sets and removes a rate limit", async () => {
+  sql("select devart.create_gateway_key('support-bot', true)");
+  const page = await signedIn("admin", "/services?tab=rate-limits");
+  await page.getByRole("button", { name: "Set rate limit" }).click();
+  const dialog = page.getByRole("dialog", { name: /rate limit/ });
+  await dialog.getByLabel("Applies to").click();
+  await page.getByRole("option", { name: "support-bot" }).click();
+  await dialog.getByLabel("Tokens per minute").fill("0");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.getByText("at least 1").waitFor();
+  await dialog.getByLabel("Tokens per minute").fill("200000");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  const row = page.getByRole("row", { name: "support-bot" });
+  await row.getByText("0 of 200,000").waitFor();
+  await inspect(page, "rate-limits");
+
+  await row.getByRole("button", { name: "Edit rate limit" }).click();
+  await dialog.getByLabel("Tokens per minute").fill("");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await page.getByText("No rate limits").waitFor();
+});

@@ -18,6 +18,7 @@ export const texts = {
   usage: (used: number | null | undefined, limit: number) =>
     typeof used === "number" ? `${count(used)} of ${count(limit)}` : count(limit),
   scopes: { key: "Key", agent: "Agent", project: "Project", deployment: "Deployment", tool_server: "Tool server" },
+  units: { requests_per_minute: "requests", tokens_per_minute: "tokens", calls_in_flight: "in flight" },
   measures: {
     requests_per_minute: "Requests per minute",
     tokens_per_minute: "Tokens per minute",

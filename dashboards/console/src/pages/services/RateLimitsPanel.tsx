@@ -66,9 +66,10 @@ const shown: Column<RateLimit>[] = [
       header: texts.measures[name],
       width: "auto",
       align: "right",
+      phone: "detail",
       cell: (row) => {
         const limit = row[name];
-        return limit ? texts.usage(row[usage], limit) : <span className="text-muted">{texts.unlimited}</span>;
+        return limit ? `${texts.usage(row[usage], limit)} ${texts.units[name]}` : null;
       },
     }),
   ),
