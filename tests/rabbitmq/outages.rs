@@ -105,14 +105,25 @@ async fn messages_survive_a_broker_that_crashes() -> Result<()> {
     Ok(())
 }
 
+/// The crash must come before the broker saves its list of queues, which a busy machine can miss.
+async fn broker_with_broken_queue(queue: &str) -> Result<Broker> {
+    for _ in 0..5 {
+        let mut broker = Broker::start().await?;
+        let queues = Queues::open(&broker.url()).await?;
+        queues.make_quorum_queue(queue).await?;
+        broker.kill_at_once().await;
+        if !broker.remembers_its_queues()? {
+            broker.resume().await?;
+            return Ok(broker);
+        }
+    }
+    anyhow::bail!("the queue survived five crashes of the broker")
+}
+
 #[tokio::test]
 async fn a_queue_that_takes_nothing_is_recreated_and_no_other_one() -> Result<()> {
     let db = database().await?;
-    let mut broker = Broker::start().await?;
-    let queues = Queues::open(&broker.url()).await?;
-    queues.make_quorum_queue("tasks.todo").await?;
-    broker.kill_at_once().await;
-    broker.resume().await?;
+    let broker = broker_with_broken_queue("tasks.todo").await?;
     let variables = [("BRIDGE_CONFIRM_TIMEOUT_MS", "3000"), ("RUST_LOG", "info")];
     let mut bridge = Bridge::launch(&db.bridge_url("rabbitmq"), &broker.url(), &variables)?;
     bridge.wait_until_ready().await;

@@ -248,7 +248,7 @@ impl Broker {
     }
 
     /// Whether every quorum queue that has files is in the register of them, which is written a little later.
-    fn remembers_its_queues(&self) -> Result<bool> {
+    pub fn remembers_its_queues(&self) -> Result<bool> {
         let node = self.node.name();
         let dir = self
             .dir
