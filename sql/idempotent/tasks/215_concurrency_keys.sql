@@ -81,7 +81,23 @@ declare
     v_taken int;
     v_is_full boolean;
     v_moved int := 0;
+    v_next record;
 begin
+    -- A shortcut for the most common case: an idle key with one slot and one lane.
+    select q.task_id, q.concurrency_limit = 1 and not exists (
+            select from devart_private.key_queue o
+            where not o.is_parked and o.key_id = p_key_id and not o.is_passed
+        ) and not exists (
+            select from devart_private.key_queue o
+            where o.is_parked and o.key_id = p_key_id and o.lane_id > q.lane_id and not o.is_passed
+        ) as is_alone
+    into v_next
+    from devart_private.key_queue q
+    where q.is_parked and q.key_id = p_key_id and not q.is_passed
+    order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1;
+    if v_next.is_alone then
+        return devart_private.set_parked(v_next.task_id, false)::int;
+    end if;
     -- The running and the offered tasks, and the first parked tasks of each lane.
     v_tasks := array(
         with recursive heads (lane_id, concurrency_limit) as (
