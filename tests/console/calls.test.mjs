@@ -112,6 +112,26 @@ test("a mistyped provider fails the model's test, and is corrected by an edit", 
   await page.getByRole("complementary").getByText("Model test").waitFor();
 });
 
+test("a deployment is added, reweighted and removed", async () => {
+  await page.goto("/models");
+  await page.getByRole("row", { name: "local" }).getByRole("button", { name: "Add deployment" }).click();
+  const form = page.getByRole("dialog", { name: "Deployment of local" });
+  await form.getByLabel("Provider", { exact: true }).fill("azure_us");
+  await form.getByRole("button", { name: "Save deployment" }).click();
+  const row = page.getByRole("row", { name: "azure_us" });
+  await row.getByText("Unknown provider").waitFor();
+  await row.getByRole("button", { name: "Edit deployment" }).click();
+  await form.getByLabel("Weight").fill("3");
+  await form.getByRole("button", { name: "Save deployment" }).click();
+  await row.getByText("3 (75%)").waitFor();
+  await inspect(page, "models-deployments");
+
+  await row.getByRole("button", { name: "Remove deployment" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove deployment" }).click();
+  await page.getByText("Deployment removed").waitFor();
+  assert.equal(sql("select provider from devart.deployment_status where model = 'local'"), "mock");
+});
+
 test("an edit sends only the changed fields, so catalog prices do not become overrides", async () => {
   sql("select devart.add_model('gpt-5-mini')");
   await page.goto("/models");

@@ -40,6 +40,7 @@ export const texts = {
 
   callTo: (model: string) => `Call to ${model}`,
   replayOf: (model: string) => `Replay of ${model}`,
+  provider: "Provider",
   fallbackFor: (model: string) => `fallback for ${model}`,
   noModel: "an unnamed model",
   caller: "Caller",

@@ -23,8 +23,9 @@ export const texts = {
   health: "Health",
   healths: { ok: "Working", untested: "Untested", failing: "Failing", no_provider: "Unknown provider", no_gateway: "Gateway offline" },
   lastError: "Last error",
+  addDeployment: "Add deployment",
   test: "Test",
-  testHint: "Makes one small call, which is charged",
+  testHint: "Makes one small, charged call to each deployment",
   testPassed: (name: string, ms: number | null, usd: number | null) =>
     `${name} responded in ${formatDuration(ms)}, for ${formatMoney(usd)}`,
   testFailed: (name: string) => `The test of ${name} failed`,

@@ -100,6 +100,7 @@ function Facts({ call }: { call: Call }) {
             )}
           </>,
         ],
+        call.provider && [texts.provider, call.provider],
         call.task_id && [
           texts.task,
           <EntityLink key="" kind="task" id={call.task_id}>

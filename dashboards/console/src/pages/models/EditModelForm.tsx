@@ -30,7 +30,7 @@ export function EditModelForm({ model, names, onClose }: EditModelFormProps) {
       return Object.fromEntries(cleared.map((name) => [name, texts.valueMissing]));
     },
     submit: (values) => saveModel(model, { ...values, provider: values.provider.trim(), upstream: values.upstream.trim() }),
-    touches: ["models", "services"],
+    touches: ["models", "model-deployments", "services"],
     done: texts.saved,
     onDone: onClose,
   });

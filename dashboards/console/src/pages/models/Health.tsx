@@ -15,7 +15,7 @@ const marks: Record<Schemas["ModelHealth"], State> = {
 };
 
 /** Whether a model works, and its last error. */
-export function Health({ model: { health, last_error, last_error_at } }: { model: Schemas["Model"] }) {
+export function Health({ model: { health, last_error, last_error_at } }: { model: Pick<Schemas["Model"], "health" | "last_error" | "last_error_at"> }) {
   return (
     <div className="flex max-w-80 flex-col gap-1 py-2">
       <Mark state={marks[health]} label={texts.healths[health]} />

@@ -1,9 +1,10 @@
-import { Pencil, Trash2 } from "lucide-react";
+import { Pencil, Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { api, type Schemas } from "@/api";
 import { EntityLink, PageLink } from "@/app";
 import { texts } from "@/texts/models";
 import { Badge, Button, Card, type Column, IconButton, Money, MoneyBar, Table, useAction, useConfirm } from "@/ui";
+import { DeploymentForm } from "./DeploymentForm";
 import { EditModelForm } from "./EditModelForm";
 import { Health, type Test, TestResult } from "./Health";
 
@@ -12,6 +13,7 @@ type Model = Schemas["Model"];
 /** A model's name opens its service, where its budget and prices are managed. */
 export function ModelTable({ models }: { models: readonly Model[] }) {
   const [edited, setEdited] = useState<Model | null>(null);
+  const [deployed, setDeployed] = useState<Model | null>(null);
   const [test, setTest] = useState<Test | null>(null);
   const edit = (model: Model) => {
     setTest(null);
@@ -23,7 +25,7 @@ export function ModelTable({ models }: { models: readonly Model[] }) {
     width: "auto",
     align: "right",
     phone: "detail",
-    cell: (model) => <Actions model={model} onEdit={() => edit(model)} onTested={setTest} />,
+    cell: (model) => <Actions model={model} onEdit={() => edit(model)} onDeploy={() => setDeployed(model)} onTested={setTest} />,
   };
   return (
     <>
@@ -36,6 +38,7 @@ export function ModelTable({ models }: { models: readonly Model[] }) {
           <TestResult test={test} onClose={() => setTest(null)} />
         </div>
       )}
+      {deployed && <DeploymentForm model={deployed} onClose={() => setDeployed(null)} />}
       {edited && <EditModelForm model={edited} names={models.map(({ name }) => name)} onClose={() => setEdited(null)} />}
     </>
   );
@@ -93,19 +96,20 @@ const columns: Column<Model>[] = [
 interface ActionsProps {
   model: Model;
   onEdit: () => void;
+  onDeploy: () => void;
   onTested: (test: Test) => void;
 }
 
-function Actions({ model: { id, name }, onEdit, onTested }: ActionsProps) {
+function Actions({ model: { id, name }, onEdit, onDeploy, onTested }: ActionsProps) {
   const test = useAction<void, Schemas["ModelTest"]>({
     run: (_, key) => api.post("/api/models/{id}/test", { path: { id }, key }),
-    touches: ["models", "model-calls"],
+    touches: ["models", "model-deployments", "model-calls"],
     onDone: (result) => onTested({ ...result, name }),
   });
   const confirm = useConfirm();
   const remove = useAction({
     run: (_, key) => api.delete("/api/models/{id}", { path: { id }, key }),
-    touches: ["models", "services"],
+    touches: ["models", "model-deployments", "services"],
     done: texts.removed,
   });
   const ask = async () => {
@@ -121,6 +125,7 @@ function Actions({ model: { id, name }, onEdit, onTested }: ActionsProps) {
       <Button size="sm" needs="installation" title={texts.testHint} isBusy={test.isBusy} onClick={() => test.start()}>
         {texts.test}
       </Button>
+      <IconButton size="sm" icon={Plus} label={texts.addDeployment} needs="installation" onClick={onDeploy} />
       <IconButton size="sm" icon={Pencil} label={texts.edit} needs="installation" onClick={onEdit} />
       <IconButton size="sm" icon={Trash2} label={texts.remove} needs="installation" isBusy={remove.isBusy} onClick={() => void ask()} />
     </span>

@@ -7,6 +7,7 @@ import { texts } from "@/texts/models";
 import { Async, Button, Card, EmptyState, Skeleton } from "@/ui";
 import { TotalBudget } from "@/ui/total-budget";
 import { Connect } from "./Connect";
+import { Deployments } from "./Deployments";
 import { ModelForm } from "./ModelForm";
 import { ModelTable } from "./ModelTable";
 
@@ -42,6 +43,7 @@ export default function ModelsPage() {
             )
           }
         </Async>
+        {names.length > 0 && <Deployments />}
         <Card>
           <TotalBudget />
         </Card>
