@@ -11,7 +11,7 @@ export const texts = {
   upstream: "Provider's model name",
   upstreamHint: "Only if it differs from the primary deployment's.",
   formTitle: (model: string) => `Deployment of ${model}`,
-  formHint: "It shares the model's name, prices and budget. Set its rate limits on the Budgets page.",
+  formHint: "It shares the model's name, prices and budget. Set its rate limits on the Services page.",
   save: "Save deployment",
   saved: "Deployment saved",
   edit: "Edit deployment",
