@@ -152,6 +152,23 @@ async fn a_task_that_lost_its_lease_or_is_retried_or_replayed_queues_again() -> 
 }
 
 #[tokio::test]
+async fn a_bulk_cancellation_passes_all_its_slots_on() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&[]).await?;
+    sql(
+        &db,
+        "insert into devart.tasks (title, concurrency_key, concurrency_limit)
+         select case when n <= 50 then 'cancelled' else 'kept' end, 'k', 20
+         from generate_series(1, 80) n;
+         select devart_private.cancel_locked(
+             array(select id from devart.tasks where title = 'cancelled'), 'not needed')",
+    )
+    .await?;
+    gets(&db, &agent, &["kept"; 20]).await?;
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_parent_that_awaits_its_child_leaves_it_the_slot() -> Result<()> {
     let db = Database::create().await?;
     let agent = db.agent(&[]).await?;

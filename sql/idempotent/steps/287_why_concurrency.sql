@@ -31,7 +31,7 @@ declare
         and (v_running >= v_limit or v_entry.is_parked and not v_entry.is_passed);
     v_why jsonb := jsonb_build_object('concurrency', jsonb_build_object(
         'key', p_task.concurrency_key, 'limit', v_limit, 'running', v_running,
-        'waiting', v_waits, 'holders', v_holders));
+        'waiting', v_waits is true, 'holders', v_holders));
 begin
     if v_waits is not true then
         return v_why;

@@ -66,6 +66,23 @@ begin
 end
 $$;
 
+-- Whether the first parked task of a key, or its first offered one, is about to leave the queue:
+-- the current statement has changed its status, but its trigger has yet to run.
+create or replace function devart_private.key_head_is_leaving(p_key_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from (values (true), (false)) p (is_parked), lateral (
+            select q.task_id from devart_private.key_queue q
+            where q.is_parked = p.is_parked and q.key_id = p_key_id and q.lane_id > 0
+              and not q.is_passed
+            order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1) h
+        where (select t.status from devart.tasks t where t.id = h.task_id)
+            not in ('TODO', 'IN_PROGRESS'));
+end
+$$;
+
 -- Offers the first tasks of a key, as many as it has free slots, and parks the others. Returns how
 -- many it moved. Never waits for a lock.
 create or replace function devart_private.offer_slots(p_key_id uuid)
@@ -84,7 +101,7 @@ declare
     v_next record;
 begin
     -- A shortcut for the most common case: an idle key with one slot and one lane.
-    select q.task_id, q.concurrency_limit = 1 and not exists (
+    select q.task_id, q.concurrency_limit, q.concurrency_limit = 1 and not exists (
             select from devart_private.key_queue o
             where not o.is_parked and o.key_id = p_key_id and not o.is_passed
         ) and not exists (
@@ -97,6 +114,10 @@ begin
     order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1;
     if v_next.is_alone then
         return devart_private.set_parked(v_next.task_id, false)::int;
+    end if;
+    -- The work below grows with the limit, so a bulk cancellation leaves it to its last task.
+    if v_next.concurrency_limit > 10 and devart_private.key_head_is_leaving(p_key_id) then
+        return 0;
     end if;
     -- The running and the offered tasks, and the first parked tasks of each lane.
     v_tasks := array(
