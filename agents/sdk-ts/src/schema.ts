@@ -273,6 +273,13 @@ export interface components {
         };
         /** @description A task to create. */
         NewTask: {
+            /** @description Tasks of a project with the same key share a limit on how many run at once. */
+            concurrency_key?: string | null;
+            /**
+             * Format: int32
+             * @description The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
+             */
+            concurrency_limit?: number | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
             /** @description At most 64 KiB. */
@@ -434,6 +441,13 @@ export interface components {
              */
             attempt: number;
             claimed_at?: components["schemas"]["Timestamp"] | null;
+            /** @description Tasks of a project with the same key share a limit on how many run at once. */
+            concurrency_key?: string | null;
+            /**
+             * Format: int32
+             * @description The most tasks of that key that run at once.
+             */
+            concurrency_limit?: number | null;
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by?: string | null;

@@ -3326,6 +3326,80 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/model-deployments": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the deployments of all models */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ModelDeployment"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/model-deployments/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Remove a deployment */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/model-prices": {
         parameters: {
             query?: never;
@@ -3458,6 +3532,48 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/models/{id}/deployments": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Add or change a deployment */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    /** @description The model's id or name */
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewModelDeployment"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ModelDeployment"];
+                    };
+                };
+            };
+        };
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -10211,6 +10327,24 @@ export interface components {
             stderr: string;
             stdout: string;
         };
+        /** @description The state of a task's concurrency key. */
+        Concurrency: {
+            /** @description At most ten of the running tasks that the caller may see. */
+            holders: components["schemas"]["SlotHolder"][];
+            key: string;
+            /**
+             * Format: int32
+             * @description This task's limit.
+             */
+            limit: number;
+            /**
+             * Format: int64
+             * @description How many tasks of the key are running.
+             */
+            running: number;
+            /** @description Whether this task is waiting for a slot. */
+            waiting: boolean;
+        };
         /** @description A charge that was corrected. */
         Correction: {
             /**
@@ -11195,6 +11329,11 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /** @description The reply ended at a cap that the gateway had set or lowered. */
             cut_by_cap: boolean;
+            /**
+             * Format: uuid
+             * @description Null if no provider was called, and for calls before version 0.5.0.
+             */
+            deployment_id: string | null;
             /** Format: int32 */
             duration_ms: number | null;
             error: string | null;
@@ -11215,6 +11354,8 @@ export interface components {
             output_cap: number | null;
             /** @description Some of the usage has no price. */
             partly_priced: boolean;
+            /** @description The deployment's provider. */
+            provider: string | null;
             /**
              * Format: int64
              * @description Part of the output tokens.
@@ -11274,6 +11415,30 @@ export interface components {
          * @enum {string}
          */
         ModelCallOutcome: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
+        /** @description One provider that serves a model. */
+        ModelDeployment: {
+            cooling_until: components["schemas"]["Timestamp"] | null;
+            created_at: components["schemas"]["Timestamp"];
+            health: components["schemas"]["ModelHealth"];
+            /** Format: uuid */
+            id: string;
+            /** @description It has the model's own provider and upstream. */
+            is_primary: boolean;
+            /** @description Kept after the deployment recovers. */
+            last_error: string | null;
+            /** @description The model's name. */
+            model: string;
+            /** Format: uuid */
+            model_id: string;
+            provider: string;
+            /** @description The provider's name for the model. */
+            upstream: string;
+            /**
+             * Format: int32
+             * @description New conversations are spread in proportion to the weights.
+             */
+            weight: number;
+        };
         /**
          * @description Whether a model works, judging by its latest call.
          * @enum {string}
@@ -11549,6 +11714,18 @@ export interface components {
             /** @description The provider's name for the model. Default: `name`. */
             upstream?: string | null;
         };
+        /** @description A deployment to add, or a new weight for the one with this provider and upstream. */
+        NewModelDeployment: {
+            /** @description The name of one of the gateway's providers. */
+            provider: string;
+            /** @description Default: that of the provider's only deployment of the model, or else the model's. */
+            upstream?: string | null;
+            /**
+             * Format: int32
+             * @description Default: 1, or unchanged.
+             */
+            weight?: number | null;
+        };
         /** @description A pause. */
         NewPause: {
             /** @description Shown to users and agents, and included in each refusal. */
@@ -11669,6 +11846,13 @@ export interface components {
         };
         /** @description A task to create. */
         NewTask: {
+            /** @description Tasks of a project with the same key share a limit on how many run at once. */
+            concurrency_key?: string | null;
+            /**
+             * Format: int32
+             * @description The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
+             */
+            concurrency_limit?: number | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
             /** @description At most 64 KiB. */
@@ -11784,6 +11968,10 @@ export interface components {
             templates: {
                 /** @description With when_exhausted compensate: the key of the template that runs then; the run fails after it. */
                 compensate_with?: string;
+                /** @description Limits how many tasks with this key run at once, across runs. May contain placeholders. */
+                concurrency_key?: string;
+                /** @description How many tasks of the concurrency key may run at once; 1 if omitted. */
+                concurrency_limit?: number;
                 /** @description An expression; the task is only made if it is true. */
                 condition?: string;
                 /** @description Keys of templates that must have ended first. */
@@ -12517,6 +12705,11 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** @description The reply ended at a cap that the gateway had set or lowered. */
                 cut_by_cap: boolean;
+                /**
+                 * Format: uuid
+                 * @description Null if no provider was called, and for calls before version 0.5.0.
+                 */
+                deployment_id: string | null;
                 /** Format: int32 */
                 duration_ms: number | null;
                 error: string | null;
@@ -12537,6 +12730,8 @@ export interface components {
                 output_cap: number | null;
                 /** @description Some of the usage has no price. */
                 partly_priced: boolean;
+                /** @description The deployment's provider. */
+                provider: string | null;
                 /**
                  * Format: int64
                  * @description Part of the output tokens.
@@ -12575,6 +12770,35 @@ export interface components {
                  * @description The owner of a personal key.
                  */
                 user_id: string | null;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+        };
+        /** @description One page of a list. */
+        Page_ModelDeployment: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                cooling_until: components["schemas"]["Timestamp"] | null;
+                created_at: components["schemas"]["Timestamp"];
+                health: components["schemas"]["ModelHealth"];
+                /** Format: uuid */
+                id: string;
+                /** @description It has the model's own provider and upstream. */
+                is_primary: boolean;
+                /** @description Kept after the deployment recovers. */
+                last_error: string | null;
+                /** @description The model's name. */
+                model: string;
+                /** Format: uuid */
+                model_id: string;
+                provider: string;
+                /** @description The provider's name for the model. */
+                upstream: string;
+                /**
+                 * Format: int32
+                 * @description New conversations are spread in proportion to the weights.
+                 */
+                weight: number;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
@@ -13011,6 +13235,13 @@ export interface components {
                  */
                 attempt: number;
                 claimed_at: components["schemas"]["Timestamp"] | null;
+                /** @description Tasks of a project with the same key share a limit on how many run at once. */
+                concurrency_key: string | null;
+                /**
+                 * Format: int32
+                 * @description The most tasks of that key that run at once.
+                 */
+                concurrency_limit: number | null;
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 created_by: string | null;
@@ -13073,6 +13304,10 @@ export interface components {
             /** @description At most `limit`; fewer where they are large. */
             items: {
                 compensate_with: string | null;
+                /** @description The concurrency key of its tasks, which may contain placeholders. */
+                concurrency_key: string | null;
+                /** Format: int32 */
+                concurrency_limit: number | null;
                 condition: string | null;
                 depends_on: string[];
                 description_template: string | null;
@@ -14209,6 +14444,14 @@ export interface components {
             /** @description Whether the caller's account is linked to a Slack user. */
             is_linked: boolean;
         };
+        /** @description A running task that holds a slot of a concurrency key. */
+        SlotHolder: {
+            /** Format: uuid */
+            id: string;
+            /** @description The task's title. */
+            name: string;
+            status: components["schemas"]["TaskStatus"];
+        };
         /** @description Snoozes an item for the caller only. */
         Snooze: {
             until?: components["schemas"]["Timestamp"] | null;
@@ -14413,6 +14656,13 @@ export interface components {
              */
             attempt: number;
             claimed_at: components["schemas"]["Timestamp"] | null;
+            /** @description Tasks of a project with the same key share a limit on how many run at once. */
+            concurrency_key: string | null;
+            /**
+             * Format: int32
+             * @description The most tasks of that key that run at once.
+             */
+            concurrency_limit: number | null;
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by: string | null;
@@ -14634,6 +14884,10 @@ export interface components {
         /** @description A task template. */
         Template: {
             compensate_with?: string | null;
+            /** @description The concurrency key of its tasks, which may contain placeholders. */
+            concurrency_key?: string | null;
+            /** Format: int32 */
+            concurrency_limit?: number | null;
             condition?: string | null;
             depends_on: string[];
             description_template?: string | null;
@@ -15069,6 +15323,7 @@ export interface components {
              * @description The pending approval.
              */
             approval_id: string | null;
+            concurrency: components["schemas"]["Concurrency"] | null;
             /** @description What the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
             /** @description The last five attempts that paid again for model calls of an earlier attempt. */
