@@ -2,13 +2,17 @@
 -- without a lock, and again with one after the hold. A refusal leaves no lock and no write.
 
 -- The output cap for a request that has none, or null. Providers count the cap against their quota,
--- so the model's maximum would use up a token limit in a few calls.
+-- so the model's maximum would use up a token limit in a few calls. An unknown model may have a
+-- small context.
 create or replace function devart_private.default_output_cap(p_deployment_id uuid)
 returns int language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
-        select least(greatest(l.tokens_per_minute / 4, 16), 16384)
+        select least(greatest(l.tokens_per_minute / 4, 16), (
+            select case when m.max_output_tokens is null then 4096 else 16384 end
+            from devart.model_deployments d join devart.models m on m.id = d.model_id
+            where d.id = l.id))
         from devart_private.rate_limits l
         where l.id = p_deployment_id and l.tokens_per_minute is not null);
 end
