@@ -3992,6 +3992,63 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/rate-limits": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List rate limits and their usage */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RateLimits"];
+                    };
+                };
+            };
+        };
+        /** Set or remove rate limits */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewRateLimit"];
+                };
+            };
+            responses: {
+                /** @description Saved */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/sandboxes": {
         parameters: {
             query?: never;
@@ -11741,6 +11798,24 @@ export interface components {
             name: string;
             period?: components["schemas"]["BudgetPeriod"] | null;
         };
+        /** @description The limits to set. One that is null or omitted is removed. */
+        NewRateLimit: {
+            /** Format: int64 */
+            calls_in_flight?: number | null;
+            /** Format: int64 */
+            requests_per_minute?: number | null;
+            scope: components["schemas"]["RateLimitScope"];
+            /**
+             * Format: uuid
+             * @description For a project, the default is the current one.
+             */
+            scope_id?: string | null;
+            /**
+             * Format: int64
+             * @description Not for a tool server.
+             */
+            tokens_per_minute?: number | null;
+        };
         /** @description What a run begins with. */
         NewRun: {
             /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
@@ -13762,6 +13837,44 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /**
+         * @description Limits and their usage. A null limit is unlimited. Usage is null without a limit, or if it
+         *     includes projects whose costs the caller may not read.
+         */
+        RateLimit: {
+            /** Format: int64 */
+            calls_in_flight: number | null;
+            /** Format: int64 */
+            calls_running: number | null;
+            /** @description For a deployment, `MODEL@PROVIDER`. */
+            name: string;
+            /** Format: int64 */
+            requests_per_minute: number | null;
+            /**
+             * Format: int64
+             * @description In the last minute.
+             */
+            requests_used: number | null;
+            scope: components["schemas"]["RateLimitScope"];
+            /** Format: uuid */
+            scope_id: string;
+            /** Format: int64 */
+            tokens_per_minute: number | null;
+            /**
+             * Format: int64
+             * @description In the last minute, with estimates for running calls.
+             */
+            tokens_used: number | null;
+        };
+        /** @description All rate limits that the caller may see. */
+        RateLimits: {
+            items: components["schemas"]["RateLimit"][];
+        };
+        /**
+         * @description The kind of thing that a rate limit applies to.
+         * @enum {string}
+         */
+        RateLimitScope: "agent" | "key" | "project" | "deployment" | "tool_server";
         /** @description A password reset request. */
         RecoveryRequest: {
             /** @description PKCE: the email link brings a code that only this browser can use. */
