@@ -268,7 +268,7 @@ $$;
 --                      (null: leave the request as it is), deployment_id, has_alternative (another
 --                      deployment could take over), pin (for finish_model_call)
 --   replay             call_id, model, response, stream
---   wait_for_holds     ask again soon; only if p_may_wait
+--   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
 --   wait_for_response  an identical call is still running: ask again soon
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
 drop function if exists devart_private.begin_model_call(

@@ -19,7 +19,7 @@ end
 $$;
 
 -- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
--- allows, if it sets a cap.
+-- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -64,7 +64,9 @@ begin
             raise sqlstate 'DV429';
         end if;
     exception when sqlstate 'DV429' then
-        return v_refusal;
+        -- A session that waited for the undone locks may wait for this whole transaction, ahead of
+        -- it in the row's queue. Holding again here, for another deployment, could deadlock.
+        return v_refusal || '{"verdict": "wait_for_holds"}';
     end;
     perform devart_private.forget_rate_limited(
         p_call.task_id, p_call.attempt, p_call.request_digest);
