@@ -217,7 +217,8 @@ declare
     -- The longest reply that is assumed of a model whose limit is unknown.
     v_assumed_output constant int := 128000;
     v_cap constant int := coalesce(
-        p_most_output, devart_private.default_output_cap(p_call.deployment_id));
+        p_most_output,
+        devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
     v_most int := least(v_cap, p_model.max_output_tokens);
     v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
     v_output constant bigint :=

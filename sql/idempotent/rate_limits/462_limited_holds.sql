@@ -3,17 +3,20 @@
 
 -- The output cap for a request that has none, or null. Providers count the cap against their quota,
 -- so the model's maximum would use up a token limit in a few calls. An unknown model may have a
--- small context.
-create or replace function devart_private.default_output_cap(p_deployment_id uuid)
+-- small context. All choices must fit in the limit beside the input.
+create or replace function devart_private.default_output_cap(
+    p_deployment_id uuid, p_input_tokens bigint, p_choices int
+)
 returns int language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
-        select least(greatest(l.tokens_per_minute / 4, 16), (
+        select least(greatest(r.room / greatest(p_choices, 1), 16), (
             select case when m.max_output_tokens is null then 4096 else 16384 end
             from devart.model_deployments d join devart.models m on m.id = d.model_id
             where d.id = l.id))
-        from devart_private.rate_limits l
+        from devart_private.rate_limits l,
+            least(l.tokens_per_minute / 4, l.tokens_per_minute - p_input_tokens) as r (room)
         where l.id = p_deployment_id and l.tokens_per_minute is not null);
 end
 $$;
@@ -40,8 +43,8 @@ begin
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-    elsif p_call.route <> 'embeddings'
-          and devart_private.default_output_cap(p_call.deployment_id) is not null then
+    elsif p_call.route <> 'embeddings' and devart_private.default_output_cap(
+        p_call.deployment_id, p_input_tokens, p_choices) is not null then
         v_output := coalesce(p_most::bigint * p_choices, 0);
     end if;
     v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);

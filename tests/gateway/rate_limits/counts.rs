@@ -138,3 +138,40 @@ async fn the_calls_of_a_killed_gateway_are_in_flight_until_their_holds_expire() 
     world.db.maintain().await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn the_added_cap_fits_beside_a_long_input_and_several_choices() -> Result<()> {
+    let world = World::start().await?;
+    world.sql("select devart.set_rate_limit('deployment', id, null, 8000) from devart.model_deployments").await?;
+    chat(&world.client, &"word ".repeat(4000))
+        .await?
+        .expect(200);
+    world.pass_window().await?;
+    let choices = with(request(CHAT, "hi"), json!({"n": 4}));
+    world.client.post(CHAT, choices).await?.expect(200);
+    assert_eq!(world.last_call().await["output_cap"], 500);
+    Ok(())
+}
+
+/// A second hold in the same transaction could deadlock.
+#[tokio::test]
+async fn a_call_that_loses_its_room_after_the_hold_asks_again() -> Result<()> {
+    let world = World::start().await?;
+    world.limit_agent([None, Some(1000), None]).await?;
+    let take_room = "create function public.take_room() returns trigger language plpgsql as
+        'begin update devart_private.rate_limits set tokens_per_minute = 1; return null; end';
+        create trigger take_room after insert on devart.holds
+        for each row execute function public.take_room()";
+    sqlx::raw_sql(take_room).execute(&world.db.owner).await?;
+    let hold = "select devart_private.hold_within_limits(
+            jsonb_populate_record(null::devart.model_calls, jsonb_build_object(
+                'agent_id', a.id, 'project_id', a.project_id, 'service_id', m.id)),
+            m, false, '[]', 'input_token', 10, 1, 10, 1, 60, 10)
+        from devart.models m, devart.agents a";
+    let answer: Value = sqlx::query_scalar(hold).fetch_one(&world.db.owner).await?;
+    assert_eq!(answer["verdict"], "wait_for_holds", "{answer}");
+    let holds = "select count(*) from devart.holds";
+    let holds: i64 = sqlx::query_scalar(holds).fetch_one(&world.db.owner).await?;
+    assert_eq!(holds, 0);
+    Ok(())
+}
