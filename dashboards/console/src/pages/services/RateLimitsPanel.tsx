@@ -49,7 +49,7 @@ const shown: Column<RateLimit>[] = [
   {
     id: "name",
     header: texts.name,
-    width: "100%",
+    width: "30%",
     phone: "title",
     cell: ({ name }) => <span className="wrap-anywhere">{name}</span>,
   },
