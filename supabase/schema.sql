@@ -6615,6 +6615,153 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0700_single_project_names.sql', 'eeb71cddb73337db0dc97ffb5b516414358b60ce305ea621f3072cf39c016638');
 commit;
 
+-- ---- sql/incremental/0701_concurrency_keys.sql ----
+
+begin;
+-- Concurrency keys (docs/design/concurrency-keys.md).
+
+set local role devart_owner;
+
+-- The extension checks both columns, so that tasks without a key pay for no constraint.
+alter table devart.tasks add column concurrency_key text, add column concurrency_limit int;
+
+alter table devart.task_templates
+    add column concurrency_key text,
+    add column concurrency_limit int constraint task_templates_concurrency_limit_check
+        check (concurrency_limit between 1 and 10000);
+
+-- One row for each TODO or IN_PROGRESS task with a key. Only a transaction that has locked the task
+-- writes its row, so nobody waits for a lock on this table.
+create table devart_private.key_queue (
+    task_id uuid primary key,
+    -- A hash of the project and the key.
+    key_id uuid not null,
+    ready_at timestamptz not null,
+    priority devart.task_priority not null,
+    concurrency_limit int not null,
+    -- 0 while the task holds a slot.
+    lane_id int not null,
+    -- Whether the task is hidden from claims.
+    is_parked boolean not null,
+    -- Whether later tasks may pass it, because it cannot start.
+    is_passed boolean not null default false,
+    -- The pause for which it is passed, if any.
+    stop_id uuid
+) with (autovacuum_vacuum_scale_factor = 0.02);
+create index key_queue_stop_idx on devart_private.key_queue (stop_id, priority, ready_at)
+    where stop_id is not null;
+
+-- The key after which maintain() continues its check of keys.
+alter table devart_private.maintenance add column keys_checked_to uuid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0701_concurrency_keys.sql', 'e2632f7cfbe4851d0505384fe18efe6036c4129eeabd8725e750120c984f0e32');
+commit;
+
+-- ---- sql/incremental/0704_model_deployments.sql ----
+
+begin;
+-- Several deployments of a model, and the conversations that stay on one of them.
+
+set local role devart_owner;
+
+create table devart.model_deployments (
+    id uuid primary key default devart.uuid_v7(),
+    model_id uuid not null
+        constraint model_deployments_model_id_fkey references devart.models (id) on delete cascade,
+    provider text not null
+        constraint model_deployments_provider_check check (provider ~ '^[a-z0-9][a-z0-9_]{0,63}$'),
+    upstream text not null
+        constraint model_deployments_upstream_check check (char_length(upstream) between 1 and 200),
+    weight int not null default 1
+        constraint model_deployments_weight_check check (weight between 1 and 1000000),
+    -- Health is recorded only while the model has several deployments.
+    failures bigint,
+    cooling_until timestamptz,
+    is_rate_limited boolean not null default false,
+    last_error text,
+    created_at timestamptz not null default clock_timestamp(),
+    constraint model_deployments_key unique (model_id, provider, upstream)
+);
+comment on table devart.model_deployments is
+    'The providers that serve each model, including the one that devart.models names.';
+comment on column devart.model_deployments.failures is
+    'Failures since the last success, apart from those during a cool-down. Null: not called yet.';
+comment on column devart.model_deployments.is_rate_limited is
+    'The cool-down follows a 429, so the deployment is not even called as a last resort.';
+
+insert into devart.model_deployments (model_id, provider, upstream, created_at)
+select m.id, m.provider, m.upstream, m.created_at from devart.models m;
+
+-- Not foreign keys: each call would lock its deployment.
+alter table devart.model_calls add column deployment_id uuid, add column provider text;
+
+create table devart_private.deployment_pins (
+    -- Of a task, a conversation or a response.
+    digest uuid primary key,
+    deployment_id uuid not null,
+    expires_at timestamptz not null
+);
+create index deployment_pins_expiry_idx on devart_private.deployment_pins (expires_at);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0704_model_deployments.sql', 'd532f37e5ec74ccc8ff5158842289eb2b1928b5352064820fbdc1bc575c191cc');
+commit;
+
+-- ---- sql/incremental/0707_rate_limits.sql ----
+
+begin;
+-- Rate limits of the gateway, and the calls that count against them.
+
+set local role devart_owner;
+
+create table devart_private.rate_limits (
+    -- The id of the key, agent, project, deployment or tool server.
+    id uuid primary key,
+    scope text not null,
+    -- Null for a deployment or a tool server, which projects share.
+    project_id uuid,
+    requests_per_minute bigint,
+    tokens_per_minute bigint,
+    calls_in_flight bigint
+);
+
+-- A sliding window, with one row for each second that had calls.
+create table devart_private.rate_limit_usage (
+    limit_id uuid not null constraint rate_limit_usage_limit_id_fkey
+        references devart_private.rate_limits (id) on delete cascade,
+    counted_until timestamptz not null,
+    requests bigint not null,
+    tokens bigint not null,
+    primary key (limit_id, counted_until)
+) with (fillfactor = 50);
+
+-- Unfinished calls. A call is in flight only while its hold is open.
+create table devart_private.rate_limit_calls (
+    limit_id uuid not null constraint rate_limit_calls_limit_id_fkey
+        references devart_private.rate_limits (id) on delete cascade,
+    call_id uuid not null,
+    counted_until timestamptz not null,
+    tokens bigint not null,
+    -- Output tokens that count even if the reply is shorter.
+    least_output bigint not null,
+    primary key (limit_id, call_id)
+);
+create index rate_limit_calls_call_idx on devart_private.rate_limit_calls (call_id);
+
+-- Requests of tasks that a limit refused, until the same attempt repeats them with success.
+create table devart_private.rate_limited_requests (
+    task_id uuid not null,
+    attempt bigint not null,
+    digest uuid not null,
+    reason text not null,
+    refused_at timestamptz not null default clock_timestamp(),
+    retry_at timestamptz not null,
+    primary key (task_id, attempt, digest)
+);
+create index rate_limited_requests_age_idx on devart_private.rate_limited_requests (refused_at);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0707_rate_limits.sql', 'b281018d5268bce5be910ff63faf913ee59082b5684b5f36a730f0be5e62239a');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -11394,6 +11541,7 @@ end
 $$;
 
 -- The lanes in which tasks wait: one probe of the index for each, however many tasks there are.
+-- An id is negated for tasks that wait for a slot of their concurrency key.
 create or replace function devart_private.lanes_with_waiting_tasks()
 returns setof int language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -11421,7 +11569,7 @@ begin
     from devart.tasks t where t.id = any (p_ids)
     on conflict do nothing;
     update devart.tasks t
-    set lane_id = devart_private.lane_of(
+    set lane_id = case when t.lane_id < 0 then -1 else 1 end * devart_private.lane_of(
         devart_private.canonical_capabilities(t.required_capabilities),
         p_project_id => t.project_id)
     where t.id = any (p_ids);
@@ -11524,14 +11672,14 @@ begin
     v_waiting := array(select devart_private.lanes_with_waiting_tasks());
     v_lost := array(
         select w from unnest(v_waiting) w
-        where not exists (select from devart_private.lanes l where l.id = w));
+        where not exists (select from devart_private.lanes l where l.id = abs(w)));
     if v_lost <> '{}' then
         perform devart_private.give_lanes_again(v_lost, 1000);
     end if;
     perform devart_private.note_starved_lanes(v_waiting);
     update devart_private.lanes l set used_at = now()
     where l.used_at < now() - interval '1 hour'
-      and (l.id = any (v_waiting)
+      and (l.id = any (v_waiting) or -l.id = any (v_waiting)
            or l.id in (select t.lane_id from devart.tasks t where t.status = 'IN_PROGRESS'));
     delete from devart_private.lanes l
     where l.id in (
@@ -11541,6 +11689,413 @@ begin
         limit p_limit);
     get diagnostics v_count = row_count;
     return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/215_concurrency_keys.sql ----
+
+begin;
+-- Which tasks of a concurrency key are offered to agents (docs/design/concurrency-keys.md). The
+-- limit itself is enforced when a task starts, in pg_devart/src/tasks/concurrency_keys.rs.
+
+-- Created here, in one transaction with the functions: the extension takes this index as the sign
+-- that the database has concurrency keys.
+create index if not exists key_queue_order_idx
+    on devart_private.key_queue (is_parked, key_id, lane_id, priority, ready_at, task_id)
+    where not is_passed;
+
+create or replace function devart_private.concurrency_key_id(p_project_id uuid, p_key text)
+returns uuid language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return encode(
+        substr(sha256(uuid_send(p_project_id) || convert_to(p_key, 'UTF8')), 1, 16), 'hex')::uuid;
+end
+$$;
+
+-- Hides a queued task from claims, or offers it to them. Returns false if it is locked, or if
+-- another transaction has already moved it.
+create or replace function devart_private.set_parked(p_task_id uuid, p_is_parked boolean)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_can_move boolean;
+begin
+    select t.status = 'TODO' and (t.lane_id < 0) <> p_is_parked into v_can_move
+    from devart.tasks t where t.id = p_task_id for no key update skip locked;
+    if v_can_move is not true then
+        return false;
+    end if;
+    update devart_private.key_queue q set is_parked = p_is_parked
+    where q.task_id = p_task_id and q.lane_id <> 0;
+    if not found then
+        return false;
+    end if;
+    -- A new ready_at puts it ahead of the claims' cursors.
+    update devart.tasks t set lane_id = -t.lane_id, ready_at = clock_timestamp()
+    where t.id = p_task_id;
+    return true;
+end
+$$;
+
+-- Reorders tasks of several lanes. Those that an online agent can run form one line, with the
+-- lane_id -1. Each other lane is a line of its own, so that it blocks nobody.
+create or replace function devart_private.merge_served_lanes(p_tasks devart_private.key_queue[])
+returns devart_private.key_queue[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_served int[] := array(
+        select l.id from devart_private.lanes l
+        where l.id = any (array(select q.lane_id from unnest(p_tasks) q)) and exists (
+            select from devart.agents a
+            where a.status in ('IDLE', 'BUSY') and a.project_id = l.project_id
+              and a.capabilities @> l.required_capabilities
+              and not exists (
+                  select from devart.stops s where s.scope = 'agent' and s.scope_id = a.id)));
+begin
+    for v_index in 1..cardinality(p_tasks) loop
+        if p_tasks[v_index].lane_id = any (v_served) then
+            p_tasks[v_index].lane_id := -1;
+        end if;
+    end loop;
+    return array(
+        select q from unnest(p_tasks) q order by q.lane_id, q.priority, q.ready_at, q.task_id);
+end
+$$;
+
+-- Whether the first parked task of a key, or its first offered one, is about to leave the queue:
+-- the current statement has changed its status, but its trigger has yet to run.
+create or replace function devart_private.key_head_is_leaving(p_key_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from (values (true), (false)) p (is_parked), lateral (
+            select q.task_id from devart_private.key_queue q
+            where q.is_parked = p.is_parked and q.key_id = p_key_id and q.lane_id > 0
+              and not q.is_passed
+            order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1) h
+        where (select t.status from devart.tasks t where t.id = h.task_id)
+            not in ('TODO', 'IN_PROGRESS'));
+end
+$$;
+
+-- Offers the first tasks of a key, as many as it has free slots, and parks the others. Returns how
+-- many it moved. Never waits for a lock.
+create or replace function devart_private.offer_slots(p_key_id uuid)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_tasks devart_private.key_queue[];
+    v_task devart_private.key_queue;
+    v_running int := 0;
+    v_lane_id int := 0;
+    v_taken int;
+    v_is_full boolean;
+    v_moved int := 0;
+    v_next record;
+begin
+    -- A shortcut for the most common case: an idle key with one slot and one lane.
+    select q.task_id, q.concurrency_limit, q.concurrency_limit = 1 and not exists (
+            select from devart_private.key_queue o
+            where not o.is_parked and o.key_id = p_key_id and not o.is_passed
+        ) and not exists (
+            select from devart_private.key_queue o
+            where o.is_parked and o.key_id = p_key_id and o.lane_id > q.lane_id and not o.is_passed
+        ) as is_alone
+    into v_next
+    from devart_private.key_queue q
+    where q.is_parked and q.key_id = p_key_id and not q.is_passed
+    order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1;
+    if v_next.is_alone then
+        return devart_private.set_parked(v_next.task_id, false)::int;
+    end if;
+    -- The work below grows with the limit, so a bulk cancellation leaves it to its last task.
+    if v_next.concurrency_limit > 10 and devart_private.key_head_is_leaving(p_key_id) then
+        return 0;
+    end if;
+    -- The running and the offered tasks, and the first parked tasks of each lane.
+    v_tasks := array(
+        with recursive heads (lane_id, concurrency_limit) as (
+            select 0, 0
+            union all
+            select n.* from heads h, lateral (
+                select q.lane_id, q.concurrency_limit from devart_private.key_queue q
+                where q.is_parked and q.key_id = p_key_id and q.lane_id > h.lane_id
+                  and not q.is_passed
+                order by q.lane_id, q.priority, q.ready_at, q.task_id limit 1) n
+        )
+        select c.q from (
+            select q from devart_private.key_queue q
+            where not q.is_parked and q.key_id = p_key_id and not q.is_passed
+            union all
+            select p.q from heads h, lateral (
+                select q from devart_private.key_queue q
+                where q.is_parked and q.key_id = p_key_id and q.lane_id = h.lane_id
+                  and not q.is_passed
+                order by q.priority, q.ready_at, q.task_id limit h.concurrency_limit) p
+        ) c
+        order by (c.q).lane_id, (c.q).priority, (c.q).ready_at, (c.q).task_id);
+    while v_tasks[v_running + 1].lane_id = 0 loop
+        v_running := v_running + 1;
+    end loop;
+    v_tasks := v_tasks[v_running + 1:];
+    if v_tasks[1].lane_id <> v_tasks[cardinality(v_tasks)].lane_id then
+        v_tasks := devart_private.merge_served_lanes(v_tasks);
+    end if;
+    foreach v_task in array v_tasks loop
+        if v_task.lane_id <> v_lane_id then
+            v_lane_id := v_task.lane_id;
+            v_taken := v_running;
+            v_is_full := false;
+        end if;
+        v_is_full := v_is_full or v_taken >= v_task.concurrency_limit;
+        if v_task.is_parked <> v_is_full then
+            -- A concurrent completion may be offering this task for the slot that it frees.
+            continue when not devart_private.set_parked(v_task.task_id, v_is_full);
+            v_moved := v_moved + 1;
+        end if;
+        v_taken := v_taken + 1;
+    end loop;
+    return v_moved;
+end
+$$;
+
+-- Records new or changed tasks, which the caller has locked, in the queues of their keys.
+create or replace function devart_private.enter_key_queue(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key_id uuid;
+begin
+    for v_key_id in
+        with entered as (
+            insert into devart_private.key_queue as q (
+                task_id, key_id, ready_at, priority, concurrency_limit, lane_id, is_parked)
+            select t.id, devart_private.concurrency_key_id(t.project_id, t.concurrency_key),
+                t.ready_at, t.priority, coalesce(t.concurrency_limit, 1),
+                case t.status when 'TODO' then abs(t.lane_id) else 0 end,
+                t.status = 'TODO' and t.lane_id < 0
+            from (select * from devart.tasks k where k.id = any (p_task_ids) offset 0) t
+            where t.status in ('TODO', 'IN_PROGRESS')
+            on conflict (task_id) do update
+            set ready_at = case q.lane_id when 0 then excluded.ready_at else q.ready_at end,
+                priority = excluded.priority, concurrency_limit = excluded.concurrency_limit,
+                lane_id = excluded.lane_id, is_parked = excluded.is_parked, is_passed = false,
+                stop_id = null
+            returning q.key_id
+        )
+        select distinct e.key_id from entered e
+    loop
+        perform devart_private.offer_slots(v_key_id);
+    end loop;
+end
+$$;
+
+-- Undoes a claim's attempt to take a slot. The task keeps its place. p_reason: full, if the key had
+-- no free slot; refused, if this agent cannot pay for the task; or busy.
+create or replace function devart_private.return_slot(p_task_id uuid, p_reason text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key_id uuid;
+begin
+    update devart_private.key_queue q
+    set lane_id = (select abs(t.lane_id) from devart.tasks t where t.id = p_task_id),
+        is_passed = p_reason = 'refused'
+    where q.task_id = p_task_id
+    returning q.key_id into v_key_id;
+    if p_reason = 'full' then
+        perform devart_private.set_parked(p_task_id, true);
+    elsif p_reason = 'refused' then
+        perform devart_private.offer_slots(v_key_id);
+    end if;
+end
+$$;
+
+create or replace function devart_private.free_slots_of_deleted_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key_id uuid;
+begin
+    if tg_op = 'TRUNCATE' then
+        truncate devart_private.key_queue;
+        return null;
+    end if;
+    for v_key_id in
+        with gone as (
+            delete from devart_private.key_queue q
+            where q.task_id = any (array(
+                select t.id from old_tasks t where t.concurrency_key is not null))
+            returning q.key_id
+        )
+        select distinct g.key_id from gone g
+    loop
+        perform devart_private.offer_slots(v_key_id);
+    end loop;
+    return null;
+end
+$$;
+create or replace trigger tasks_free_slots after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.free_slots_of_deleted_tasks();
+create or replace trigger tasks_free_all_slots after truncate on devart.tasks
+    for each statement execute function devart_private.free_slots_of_deleted_tasks();
+reset role;
+commit;
+
+-- ---- sql/idempotent/216_concurrency_upkeep.sql ----
+
+begin;
+-- The periodic check of concurrency keys. It offers slots that concurrent transactions left free,
+-- and lets tasks pass those that are paused or declined.
+
+-- A pause that applies to this task, but not to its whole project.
+create or replace function devart_private.pause_of_task(p_task_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select s.id
+        from devart.tasks t, devart_private.line_of_work(null, p_task_id) l,
+            devart_private.stops_in(t.project_id) s
+        where t.id = p_task_id and (
+            s.scope = 'service' and s.scope_id = t.service_id
+            or s.scope = 'run' and s.scope_id = any (l.run_ids)
+            or s.scope = 'task' and s.scope_id = any (l.task_ids))
+        limit 1);
+end
+$$;
+
+-- Lets later tasks pass a queued task. A paused one is parked until its pause ends; any other stays
+-- on offer. Returns 1, or 0 if the task is locked.
+create or replace function devart_private.pass_task(p_task_id uuid, p_stop_id uuid)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart.tasks t where t.id = p_task_id for no key update skip locked;
+    if not found then
+        return 0;
+    end if;
+    if p_stop_id is not null then
+        perform devart_private.set_parked(p_task_id, true);
+    end if;
+    update devart_private.key_queue q set is_passed = true, stop_id = p_stop_id
+    where q.task_id = p_task_id and q.lane_id <> 0 and q.is_parked = (p_stop_id is not null);
+    return found::int;
+end
+$$;
+
+-- Passes the offered tasks of a key that are paused or declined. A pause often covers many tasks,
+-- so up to p_limit behind them are checked too. Returns how many it passed.
+create or replace function devart_private.pass_stalled_tasks(
+    p_key_id uuid, p_any_pause boolean, p_limit int
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task record;
+    v_stop_id uuid;
+    v_paused_lane_id int;
+    v_count int := 0;
+begin
+    for v_task in
+        select q.task_id, q.lane_id, (
+            select max(d.until) from devart_private.declined_tasks d where d.task_id = q.task_id
+        ) > now() as is_declined
+        from devart_private.key_queue q
+        where not q.is_parked and q.key_id = p_key_id and q.lane_id > 0 and not q.is_passed
+    loop
+        v_stop_id := case when p_any_pause then devart_private.pause_of_task(v_task.task_id) end;
+        if v_stop_id is not null then
+            v_paused_lane_id := v_task.lane_id;
+        end if;
+        if v_stop_id is not null or v_task.is_declined then
+            v_count := v_count + devart_private.pass_task(v_task.task_id, v_stop_id);
+        end if;
+    end loop;
+    if v_paused_lane_id is null then
+        return v_count;
+    end if;
+    for v_task in
+        select q.task_id from devart_private.key_queue q
+        where q.is_parked and q.key_id = p_key_id and q.lane_id = v_paused_lane_id
+          and not q.is_passed
+        order by q.priority, q.ready_at, q.task_id limit p_limit
+    loop
+        v_stop_id := devart_private.pause_of_task(v_task.task_id);
+        exit when v_stop_id is null;
+        v_count := v_count + devart_private.pass_task(v_task.task_id, v_stop_id);
+    end loop;
+    return v_count;
+end
+$$;
+
+-- Gives up to p_limit tasks whose pause has ended their places back. Returns how many.
+create or replace function devart_private.restore_resumed_tasks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_stop_id uuid := '00000000-0000-0000-0000-000000000000';
+    v_ids uuid[] := '{}';
+begin
+    loop
+        select q.stop_id into v_stop_id from devart_private.key_queue q
+        where q.stop_id > v_stop_id order by q.stop_id limit 1;
+        exit when not found;
+        continue when exists (select from devart.stops s where s.id = v_stop_id);
+        v_ids := v_ids || array(
+            select t.id from devart.tasks t
+            where t.id = any (array(
+                select q.task_id from devart_private.key_queue q where q.stop_id = v_stop_id
+                order by q.priority, q.ready_at limit p_limit - cardinality(v_ids)))
+            for no key update skip locked);
+    end loop;
+    if v_ids <> '{}' then
+        perform devart_private.enter_key_queue(v_ids);
+    end if;
+    return cardinality(v_ids);
+end
+$$;
+
+-- Checks the next p_limit keys that have parked tasks, or fewer once it has moved as many tasks.
+-- Returns how many it moved.
+create or replace function devart_private.check_concurrency_keys(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_start uuid := (select m.keys_checked_to from devart_private.maintenance m);
+    v_key_id uuid := coalesce(v_start, '00000000-0000-0000-0000-000000000000');
+    v_any_pause boolean := exists (
+        select from devart.stops s where s.scope in ('service', 'run', 'task'));
+    v_restored int := devart_private.restore_resumed_tasks(p_limit);
+    v_count int := 0;
+begin
+    for v_checked in 1..p_limit loop
+        select q.key_id into v_key_id from devart_private.key_queue q
+        where q.is_parked and q.key_id > v_key_id and not q.is_passed order by q.key_id limit 1;
+        exit when not found;
+        v_count := v_count + devart_private.pass_stalled_tasks(v_key_id, v_any_pause, p_limit);
+        v_count := v_count + devart_private.offer_slots(v_key_id);
+        exit when v_count >= p_limit;
+    end loop;
+    if v_key_id is distinct from v_start then
+        update devart_private.maintenance m set keys_checked_to = v_key_id where m.only_row;
+    end if;
+    return v_restored + v_count;
 end
 $$;
 reset role;
@@ -12011,14 +12566,18 @@ begin;
 -- Only the previous create_task needed it (0662_task_projects.sql).
 drop index if exists devart.tasks_previous_key_idx;
 
--- Its form without timeout_seconds, beside which calls would be ambiguous.
+-- Its earlier forms, beside which calls would be ambiguous.
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
 -- timeout_seconds: how long an attempt may run, whatever its heartbeats say; null for no limit.
+-- concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
 -- The same idempotency_key from the same caller gives the task that it made the first time, for as
 -- long as there is that task. Of a child that an agent makes, also to another agent in a later
 -- attempt at its parent. With a token for one task, keys are the task's, and stored behind its id.
@@ -12042,7 +12601,9 @@ create or replace function devart.create_task(
     needs_approval boolean default false,
     idempotency_key text default null,
     traceparent text default null,
-    timeout_seconds int default null
+    timeout_seconds int default null,
+    concurrency_key text default null,
+    concurrency_limit int default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -12078,7 +12639,7 @@ begin
         insert into devart.tasks as t (
             title, description, priority, payload, parent_task_id, service_id,
             required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, request_digest, status
+            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit, status
         ) values (
             create_task.title, create_task.description, create_task.priority,
             coalesce(create_task.payload, '{}'), create_task.parent_task_id,
@@ -12086,6 +12647,7 @@ begin
             create_task.run_at, coalesce(create_task.max_retries, 3),
             create_task.estimated_cost_usd, v_key, create_task.traceparent,
             create_task.timeout_seconds, v_digest,
+            create_task.concurrency_key, create_task.concurrency_limit,
             case
                 when create_task.needs_approval then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
@@ -12115,7 +12677,12 @@ begin
         -- One from before there were digests tells only its title.
         if v_task.id is null or v_task.title operator(pg_catalog.<>) create_task.title
            and v_task.request_digest is null
-           or v_task.request_digest operator(pg_catalog.<>) v_digest then
+           or v_task.request_digest operator(pg_catalog.<>) v_digest
+           -- Arrays compare nulls as equal.
+           or array[v_task.concurrency_key] operator(pg_catalog.<>)
+               array[create_task.concurrency_key]
+           or coalesce(v_task.concurrency_limit, 1) operator(pg_catalog.<>)
+               coalesce(create_task.concurrency_limit, 1) then
             raise exception 'idempotency_key was used for another task'
                 using errcode = '23505', detail = '{"field": "idempotency_key"}';
         end if;
@@ -12183,7 +12750,7 @@ declare
     v_members constant text[] := array[
         'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
         'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
-        'traceparent', 'timeout_seconds'];
+        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit'];
     v_problem text;
     v_task record;
     v_ids uuid[];
@@ -12233,7 +12800,8 @@ begin
                         title text, description text, priority devart.task_priority, payload jsonb,
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
-                        idempotency_key text, traceparent text, timeout_seconds int
+                        idempotency_key text, traceparent text, timeout_seconds int,
+                        concurrency_key text, concurrency_limit int
                     )) with ordinality r
                     order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
@@ -12243,7 +12811,9 @@ begin
                         v_task.run_at, v_task.max_retries, v_task.estimated_cost_usd,
                         idempotency_key => v_task.idempotency_key,
                         traceparent => v_task.traceparent,
-                        timeout_seconds => v_task.timeout_seconds) c);
+                        timeout_seconds => v_task.timeout_seconds,
+                        concurrency_key => v_task.concurrency_key,
+                        concurrency_limit => v_task.concurrency_limit) c);
                 end loop;
                 exit;
             -- Another batch has the same keys in another order. This one gives way and goes by
@@ -12261,17 +12831,20 @@ begin
     return query
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
-        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds, project_id
+        run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds,
+        concurrency_key, concurrency_limit, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds, (select devart.current_project()) -- The default would run for each row.
+        n.timeout_seconds, n.concurrency_key, n.concurrency_limit,
+        (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
-        max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int
+        max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int,
+        concurrency_key text, concurrency_limit int
     )
     returning t.id;
 end
@@ -12468,13 +13041,13 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
     )
     select
         o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
         o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
-        o.project_id
+        o.project_id, o.concurrency_key, o.concurrency_limit
     from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
@@ -15135,6 +15708,61 @@ create constraint trigger approvals_next_mover after delete on devart.approvals
 reset role;
 commit;
 
+-- ---- sql/idempotent/287_why_concurrency.sql ----
+
+begin;
+-- What devart.why says about a task's concurrency key.
+
+-- Up to ten tasks of a key that the caller may see: those that run, or those that are offered.
+create or replace function devart_private.tasks_of_key(p_key_id uuid, p_are_running boolean)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_agg(
+        jsonb_build_object('id', t.id, 'name', t.title, 'status', t.status) order by t.id), '[]')
+    from devart.tasks t
+    where t.id = any (array(
+        select q.task_id from devart_private.key_queue q
+        where not q.is_parked and q.key_id = p_key_id and not q.is_passed
+          and (q.lane_id = 0) = p_are_running and devart_private.may_see_task(q.task_id)
+        limit 10))
+$$;
+
+-- The member concurrency of why's answer, and the reason if the task waits for a slot.
+create or replace function devart_private.why_concurrency(p_task devart.tasks)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key_id uuid := devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key);
+    v_limit int := coalesce(p_task.concurrency_limit, 1);
+    v_holders jsonb := devart_private.tasks_of_key(v_key_id, true);
+    v_running int := (
+        select count(*) from devart_private.key_queue q
+        where not q.is_parked and q.key_id = v_key_id and q.lane_id = 0 and not q.is_passed);
+    v_entry devart_private.key_queue := (
+        select q from devart_private.key_queue q where q.task_id = p_task.id);
+    v_waits boolean := p_task.status = 'TODO'
+        and (v_running >= v_limit or v_entry.is_parked and not v_entry.is_passed);
+    v_why jsonb := jsonb_build_object('concurrency', jsonb_build_object(
+        'key', p_task.concurrency_key, 'limit', v_limit, 'running', v_running,
+        'waiting', v_waits is true, 'holders', v_holders));
+begin
+    if v_waits is not true then
+        return v_why;
+    end if;
+    return v_why || jsonb_build_object(
+        'since', v_entry.ready_at, 'until', null,
+        'movers', devart_private.movers('task', case
+            when v_running > 0 then v_holders
+            else devart_private.tasks_of_key(v_key_id, false) end),
+        'why', format(
+            'Waiting for a slot of the concurrency key %s: %s running, limit %s.%s',
+            to_json(p_task.concurrency_key), v_running, v_limit,
+            case when v_running < v_limit then ' Other tasks are ahead of it.' end));
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/288_why.sql ----
 
 begin;
@@ -15470,7 +16098,7 @@ $$;
 -- movers, those who can move it on, ten at most, each with its kind: agent, task, event, time,
 -- money, people; stops: what people stopped or paused it by; trust: whether strangers may have
 -- written what it says. approval_id, when people are asked; starved_since, when no living agent can
--- take it.
+-- take it; concurrency, for an unfinished task with a concurrency key.
 -- Errors: P0002 no such task, 42501.
 create or replace function devart.why(task_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -15489,6 +16117,10 @@ begin
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING' then devart_private.why_waiting(v_task)
         else devart_private.why_ended(v_task) end;
+    if v_task.concurrency_key is not null
+       and v_task.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then
+        v_why := v_why || devart_private.why_concurrency(v_task);
+    end if;
     v_stops := case when v_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then
@@ -15641,7 +16273,7 @@ begin
     select t.id, t.ready_at, 'its queue (lane) no longer exists'
     from devart_private.lanes_with_waiting_tasks() q
     join devart.tasks t on t.lane_id = q and t.status = 'TODO'
-    where not exists (select from devart_private.lanes l where l.id = q);
+    where not exists (select from devart_private.lanes l where l.id = abs(q));
 end
 $$;
 
@@ -18510,7 +19142,7 @@ begin
     select k.kind
     from devart.tasks t
     cross join lateral (
-        values ('template ' || t.template_id), ('lane ' || t.lane_id)) as k (kind)
+        values ('template ' || t.template_id), ('lane ' || abs(t.lane_id))) as k (kind)
     where t.id = p_task_id and k.kind is not null;
     if not found then
         return next '';
@@ -19781,6 +20413,190 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/378_deployment_routing.sql ----
+
+begin;
+-- Which deployment gets a call: weights, cool-downs, and pins that keep a conversation in place.
+
+-- The key of a pin. p_owner_id: whose conversation or response p_digest identifies.
+create or replace function devart_private.pin_digest(
+    p_model_id uuid, p_owner_id uuid, p_digest uuid
+)
+returns uuid language sql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(sha256(
+        uuid_send(p_model_id) || uuid_send(p_owner_id) || uuid_send(p_digest)), 'hex'), 32)::uuid
+$$;
+
+create or replace function devart_private.pinned_deployment(p_digest uuid)
+returns devart.model_deployments language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select d from devart_private.deployment_pins p
+        join devart.model_deployments d on d.id = p.deployment_id where p.digest = p_digest);
+end
+$$;
+
+-- The deployments of p_model to try, in order: the pinned one, the other healthy ones by weight,
+-- and as a last resort those that cool down after an error. Their providers are of p_kind.
+-- p_conversation: the digests of services/gateway/src/conversation.rs. A test tries all.
+--
+-- is_usable: the gateway can call some deployment. pin: what a success pins. pinned_id: where the
+-- conversation is. is_bound: it continues a response that no other provider has. retry_after: the
+-- seconds until a deployment that is left out after a 429 returns.
+create or replace function devart_private.deployments_to_try(
+    p_call devart.model_calls, p_model devart.models, p_kinds jsonb, p_kind jsonb, p_failed uuid[],
+    p_conversation jsonb,
+    out deployments devart.model_deployments[], out is_usable boolean, out pin uuid,
+    out pinned_id uuid, out is_bound boolean, out retry_after numeric
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller_id constant uuid := coalesce(p_call.key_id, p_call.agent_id);
+    v_now constant timestamptz := clock_timestamp();
+    v_opening uuid;
+    v_seed uuid;
+    v_provider text;
+begin
+    is_bound := false;
+    deployments := array(select d from devart.model_deployments d where d.model_id = p_model.id);
+    if cardinality(deployments) < 2 then
+        is_usable := (p_kinds -> p_model.provider) is not distinct from p_kind;
+        if not is_usable or p_failed && array[p_model.id, (deployments[1]).id] then
+            deployments := '{}';
+        end if;
+        return;
+    end if;
+
+    v_opening := devart_private.pin_digest(
+        p_model.id, v_caller_id, (p_conversation ->> 'opening')::uuid);
+    -- Parallel calls that have no pin yet agree, since they draw from the same seed.
+    v_seed := devart_private.pin_digest(
+        p_model.id, coalesce(p_call.task_id, v_caller_id),
+        coalesce(p_call.task_id, (p_conversation ->> 'thread')::uuid));
+    pin := coalesce(v_seed, v_opening);
+    if p_conversation ->> 'previous_response' is not null then
+        select d.id, d.id is not null, coalesce(d.provider, p_model.provider)
+        into pinned_id, is_bound, v_provider
+        from devart_private.pinned_deployment(devart_private.pin_digest(
+            p_model.id, p_call.project_id, (p_conversation ->> 'previous_response')::uuid)) d;
+        -- An unknown response dates from when the primary deployment was the only one.
+        v_provider := case when p_kinds -> v_provider = p_kind then v_provider end;
+    elsif v_seed is not null then
+        pinned_id := coalesce(
+            (devart_private.pinned_deployment(v_seed)).id,
+            (devart_private.pinned_deployment(v_opening)).id);
+    end if;
+    v_seed := coalesce(v_seed, gen_random_uuid());
+
+    select
+        coalesce(array_agg(d order by c.until nulls first, d.id is distinct from pinned_id, c.draw)
+            filter (where (c.until is null or not d.is_rate_limited)
+                and not p_failed && array[d.model_id, d.id]), '{}'),
+        count(*) > 0,
+        ceil(extract(epoch from min(c.until) filter (where d.is_rate_limited) - v_now))
+    into deployments, is_usable, retry_after
+    from unnest(deployments) d
+    cross join lateral (
+        select
+            case when d.cooling_until > v_now and v_caller_id is not null then d.cooling_until end
+                as until,
+            -- Weighted rendezvous hashing: each draw is the lowest in proportion to its weight.
+            -ln(((hashtextextended(v_seed::text || d.id::text, 0) & 4294967295) + 1)::float8
+                / 4294967296) / d.weight as draw) c
+    where p_kinds -> d.provider = p_kind and d.provider = coalesce(v_provider, d.provider);
+end
+$$;
+
+-- Pins a conversation for a day, and a task or a response for the 30 days that providers keep one.
+create or replace function devart_private.pin_deployment(
+    p_call devart.model_calls, p_pin uuid, p_response uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.deployment_pins (digest, deployment_id, expires_at)
+    select n.digest, p_call.deployment_id, now() + n.lifetime
+    from (values
+        (p_pin, interval '1 day' * case when p_call.task_id is null then 1 else 30 end),
+        (devart_private.pin_digest(p_call.service_id, p_call.project_id, p_response), '30 days')
+    ) as n (digest, lifetime)
+    where n.digest is not null and not exists (
+        select from devart_private.deployment_pins p
+        where p.digest = n.digest and p.deployment_id = p_call.deployment_id
+          and p.expires_at > now() + n.lifetime - interval '1 hour')
+    order by n.digest
+    on conflict (digest) do update
+        set deployment_id = excluded.deployment_id, expires_at = excluded.expires_at;
+end
+$$;
+
+-- Deletes up to p_limit expired pins. Returns how many.
+create or replace function devart_private.forget_deployment_pins(p_limit int)
+returns int language sql
+set search_path = pg_catalog, pg_temp as $$
+    with gone as (
+        delete from devart_private.deployment_pins p where p.digest = any (array(
+            select o.digest from devart_private.deployment_pins o where o.expires_at < now()
+            order by o.expires_at limit p_limit for update skip locked))
+        returning 1
+    )
+    select count(*)::int from gone
+$$;
+
+-- Records how a call to one of several deployments ended; p_result is that of finish_model_call.
+-- A failure cools the deployment down, unless the request may have caused it. Returns the seconds
+-- for which to defer the model: null unless all deployments cool down, and one of them after a 429.
+create or replace function devart_private.note_deployment_health(
+    p_call devart.model_calls, p_result jsonb
+)
+returns float8 language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_status constant int := p_result ->> 'status_code';
+    v_is_limited constant boolean := v_status is not distinct from 429;
+    v_is_pattern constant boolean := strpos(p_call.model_used, '*') > 0;
+    v_cools constant boolean := v_status is null or v_status >= 500
+        or v_status in (401, 402, 408, 429) or p_result ->> 'outcome' = 'interrupted';
+    v_now constant timestamptz := clock_timestamp();
+begin
+    if p_result ->> 'outcome' = 'succeeded' then
+        -- A call that began before the 429 says nothing about the quota.
+        update devart.model_deployments d set failures = 0, cooling_until = null
+        where d.id = (
+            select o.id from devart.model_deployments o
+            where o.id = p_call.deployment_id and o.failures is distinct from 0
+              and (o.is_rate_limited and o.cooling_until > v_now) is not true
+            for no key update skip locked);
+        return null;
+    elsif p_result ->> 'error' is null or v_status in (400, 413, 422)
+        or v_is_pattern and v_status in (404, 429) then
+        return null;
+    end if;
+    perform from devart.service_registry s where s.id = p_call.service_id for no key update;
+    update devart.model_deployments d
+    set failures = coalesce(d.failures, 0) + case when d.cooling_until > v_now then 0 else 1 end,
+        last_error = left(p_result ->> 'error', 1000),
+        is_rate_limited = v_is_limited or (d.is_rate_limited and d.cooling_until > v_now) is true,
+        cooling_until = greatest(d.cooling_until, case when v_cools then
+            v_now + make_interval(secs => least(
+                coalesce(
+                    (p_result ->> 'defer_seconds')::float8, (p_result ->> 'retry_after')::float8,
+                    case when d.cooling_until > v_now then 0
+                        else least(60, 5 * 2 ^ least(coalesce(d.failures, 0), 4)) end),
+                devart_private.setting_number('max_agent_defer_seconds')::float8)) end)
+    where d.id = p_call.deployment_id;
+    return (
+        select extract(epoch from min(d.cooling_until) - clock_timestamp())
+        from devart.model_deployments d where d.model_id = p_call.service_id
+        having bool_and(coalesce(d.cooling_until > v_now, false)) and bool_or(d.is_rate_limited));
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/379_model_prices.sql ----
 
 begin;
@@ -19797,8 +20613,11 @@ set search_path = pg_catalog, pg_temp as $$
             -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
             regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
       and (c.provider = p_provider
-           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
-    order by c.provider = p_provider desc, c.model = p_upstream desc, c.provider
+           or p_provider is null and c.provider in ('openai', 'anthropic')
+           or split_part(p_provider, '_', 1) = 'azure'
+              and c.provider in ('azure', 'openai', 'anthropic'))
+    order by c.provider = p_provider desc, c.provider = 'azure' desc, c.model = p_upstream desc,
+        c.provider
     limit 1
 $$;
 
@@ -19831,9 +20650,11 @@ returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
     where (c.provider = p_provider
-           or coalesce(p_provider, 'azure') = 'azure' and c.provider in ('openai', 'anthropic'))
+           or p_provider is null and c.provider in ('openai', 'anthropic')
+           or split_part(p_provider, '_', 1) = 'azure'
+              and c.provider in ('azure', 'openai', 'anthropic'))
       and devart_private.matches_model_pattern(c.model, p_pattern)
-    order by c.model, c.provider = p_provider desc
+    order by c.model, c.provider = p_provider desc, c.provider = 'azure' desc
 $$;
 
 -- What a model copies from the catalog. A pattern gets the highest prices of its matches; its calls
@@ -22066,10 +22887,15 @@ begin
     perform devart_private.note_key_use(v_caller.key_id);
     return (
         select coalesce(jsonb_agg(jsonb_build_object(
-            'name', n.name, 'provider', m.provider, 'created_at', m.created_at,
-            'upstream', case when strpos(m.upstream, '*') > 0 then n.name else m.upstream end
+            'name', n.name, 'provider', d.provider, 'created_at', m.created_at,
+            'upstream', case when strpos(d.upstream, '*') > 0 then n.name else d.upstream end
         ) order by n.name), '[]')
         from devart.models m join devart.service_registry s on s.id = m.id
+        -- Tokens are counted at a deployment that works.
+        cross join lateral (
+            select o.provider, o.upstream from devart.model_deployments o where o.model_id = m.id
+            order by p_name is not null and coalesce(o.failures > 0, false),
+                (o.provider, o.upstream) <> (m.provider, m.upstream), o.failures limit 1) d
         cross join lateral (
             select coalesce(p_name, s.name) as name
             union
@@ -22152,6 +22978,12 @@ begin
         perform devart_private.refuse_argument(
             'model_id', format('%s is not the id of a model', test_model.model_id), 'P0002');
     end if;
+    v_error := coalesce(v_error, (
+        select format(
+            'The gateway has no provider named %s. Set GATEWAY_PROVIDER_%s_URL and restart the '
+            'gateway.', d.provider, upper(d.provider))
+        from devart.deployment_status d
+        where d.model_id = test_model.model_id and d.health = 'no_provider' limit 1));
     insert into devart.model_health as h (id, test_requested_at, test_result)
     values (test_model.model_id, now(), case when v_error is not null
         then jsonb_build_object('ok', false, 'error', v_error) end)
@@ -22170,7 +23002,12 @@ set search_path = pg_catalog, pg_temp as $$
     update devart.model_health h
     set test_result = jsonb_build_object(
         'ok', p_error is null, 'error', p_error, 'call_id', p_call_id) || coalesce((
-            select jsonb_build_object('cost_usd', c.cost_usd, 'duration_ms', c.duration_ms)
+            select jsonb_build_object(
+                'cost_usd', c.cost_usd, 'duration_ms', c.duration_ms,
+                'error', case when exists (
+                    select from devart.model_deployments d
+                    where d.model_id = p_model_id and d.id <> c.deployment_id)
+                    then format('Deployment %s: ', c.provider) else '' end || p_error)
             from devart.model_calls c where c.id = p_call_id), '{}')
     where h.id = p_model_id and h.test_started_at is not null
 $$;
@@ -22206,10 +23043,11 @@ declare
     v_is_test constant boolean := p_call.agent_id is null and p_call.key_id is null;
     v_model record;
 begin
-    select m.provider, h.is_working, f.failures into v_model
+    select coalesce(p_call.provider, m.provider) as provider, h.is_working, f.failures into v_model
     from devart.models m
     left join devart.model_health h on h.id = m.id
-    left join devart_private.provider_failures f on f.provider = m.provider
+    left join devart_private.provider_failures f
+        on f.provider = coalesce(p_call.provider, m.provider)
     where m.id = p_call.service_id;
     if not found then
         return;
@@ -22367,7 +23205,7 @@ create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
     for each statement execute function devart_private.forget_bodies_of_tasks();
 
 -- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
--- messages, and of calls older than retention_days_tasks. Returns how many.
+-- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
 create or replace function devart_private.forget_old_model_calls(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -22401,7 +23239,7 @@ begin
         where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
         order by o.id limit p_limit));
     get diagnostics v_calls = row_count;
-    return v_bodies + v_messages + v_calls;
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit);
 end
 $$;
 reset role;
@@ -22625,7 +23463,14 @@ declare
         select from devart.model_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt
           and c.request_digest = p_call.request_digest
-          and c.outcome not in ('running', 'succeeded'));
+          and c.outcome not in ('running', 'succeeded')
+          -- The client never saw a failure after which another deployment took over.
+          and not exists (
+              select from devart.model_calls o
+              where o.task_id = c.task_id and o.attempt = c.attempt
+                and o.request_digest = c.request_digest and o.service_id = c.service_id
+                and o.deployment_id <> c.deployment_id and o.created_at > c.created_at
+                and o.outcome in ('running', 'succeeded')));
     v_original record;
     v_id uuid;
 begin
@@ -22741,7 +23586,9 @@ begin
         v_answer := v_answer || (
             select jsonb_build_object(
                 'reason', coalesce(s.deferred_reason, 'the provider asked to wait'),
-                'retry_after', ceil(extract(epoch from s.deferred_until - clock_timestamp())))
+                'retry_after', greatest(
+                    (v_answer ->> 'cooling_seconds')::numeric,
+                    ceil(extract(epoch from s.deferred_until - clock_timestamp()))))
             from devart.service_registry s where s.id = p_call.service_id);
         if p_call.task_id is not null then
             perform devart_private.record_unsent_call(
@@ -22778,18 +23625,74 @@ begin
 end
 $$;
 
+-- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
+-- Answers as hold_within_limits, or with the verdict wait_for_holds.
+create or replace function devart_private.hold_affordable_call(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
+    p_may_wait boolean, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- A call waits for open holds rather than let them lower its cap below this.
+    v_ample_output constant int := 8192;
+    -- The longest reply that is assumed of a model whose limit is unknown.
+    v_assumed_output constant int := 128000;
+    v_cap constant int := coalesce(
+        p_most_output,
+        devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
+    v_most int := least(v_cap, p_model.max_output_tokens);
+    v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
+    v_output constant bigint :=
+        case when p_most_output is not null then v_most::bigint * p_choices end;
+    v_answer jsonb;
+begin
+    if v_cap is null and not p_model.enforces_max_output then
+        -- No cap is needed if the budget affords the longest reply, and the API allows it.
+        if p_call.route <> 'messages' then
+            v_answer := devart_private.hold_within_limits(
+                p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
+                coalesce(v_most, v_assumed_output), coalesce(v_most, v_assumed_output), p_choices,
+                p_hold_seconds, v_output);
+            if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+                return v_answer - 'output_cap';
+            end if;
+        end if;
+        -- A modest cap. An unknown model may have a small context.
+        v_most := least(v_most, greatest(
+            p_least_output, case when v_most is null then 4096 else 16384 end));
+    end if;
+    loop
+        v_answer := devart_private.hold_within_limits(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
+            p_choices, p_hold_seconds, v_output);
+        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+            return v_answer;
+        elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
+            and devart_private.only_holds_refuse(p_call, p_model.id, v_answer) then
+            return '{"verdict": "wait_for_holds"}';
+        elsif v_least = p_least_output then
+            return v_answer;
+        end if;
+        v_least := p_least_output;
+    end loop;
+end
+$$;
+
 -- Decides about a request to the gateway. The first three arguments are those of gateway_caller.
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
--- gateway's providers and their kinds. p_failed: models whose provider has failed for this request.
--- p_options: tiers (the service tiers that it asks for), tags, is_retry, and test_of (the model
--- whose test this is; it needs no key and has no fallback).
+-- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, and test_of
+-- (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
---                      (null: leave the request as it is)
+--                      (null: leave the request as it is), deployment_id, has_alternative (another
+--                      deployment could take over), pin (for finish_model_call)
 --   replay             call_id, model, response, stream
---   wait_for_holds     ask again soon; only if p_may_wait
+--   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
 --   wait_for_response  an identical call is still running: ask again soon
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
 drop function if exists devart_private.begin_model_call(
@@ -22804,17 +23707,14 @@ create or replace function devart_private.begin_model_call(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    -- A call waits for open holds rather than let them lower its cap below this.
-    v_ample_output constant int := 8192;
-    -- The longest reply that is assumed of a model whose limit is unknown.
-    v_assumed_output constant int := 128000;
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
-    v_least int;
-    v_most int;
+    v_routing record;
+    v_deployment devart.model_deployments;
+    v_left int;
+    v_over_limit jsonb;
     v_name text;
     v_reason text;
-    v_is_pattern boolean;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -22875,54 +23775,61 @@ begin
     v_call.service_id := v_model.id;
     v_kind := p_kinds -> v_model.provider;
     if v_kind is null then
+        select p_kinds -> d.provider into v_kind from devart.model_deployments d
+        where d.model_id = v_model.id and p_kinds ? d.provider order by d.created_at limit 1;
+    end if;
+    if v_kind is null then
         return jsonb_build_object(
             'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
     end if;
 
+    <<models>>
     loop
-        if (p_kinds -> v_model.provider) is distinct from v_kind then
-            v_has_unusable_fallback := true;
-        elsif v_model.id <> all (p_failed) then
-            select s.name into v_name from devart.service_registry s where s.id = v_model.id;
-            v_is_pattern := strpos(v_name, '*') > 0;
-            v_most := least(p_most_output, v_model.max_output_tokens);
-            if p_most_output is null and not v_model.enforces_max_output then
-                -- No cap is needed if the budget affords the longest reply, and the API allows it.
-                if p_route <> 'messages' then
-                    v_answer := devart_private.hold_model_call(
-                        v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
-                        p_input_tokens, coalesce(v_most, v_assumed_output),
-                        coalesce(v_most, v_assumed_output), p_choices, p_hold_seconds
-                    ) - 'output_cap';
-                    exit when (v_answer ->> 'admitted')::boolean;
-                end if;
-                -- A modest cap. An unknown model may have a small context.
-                v_most := least(v_most, greatest(
-                    p_least_output, case when v_most is null then 4096 else 16384 end));
-            end if;
-            v_least := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-            loop
-                v_answer := devart_private.hold_model_call(
-                    v_call, v_model, v_is_pattern, p_options -> 'tiers', p_input_unit,
-                    p_input_tokens, v_least, v_most, p_choices, p_hold_seconds);
-                exit when (v_answer ->> 'admitted')::boolean or v_least = p_least_output;
-                if v_answer ->> 'code' = 'budget_exceeded'
-                    and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
-                    return '{"verdict": "wait_for_holds"}';
-                end if;
-                v_least := p_least_output;
-            end loop;
-            exit when (v_answer ->> 'admitted')::boolean;
-            if p_may_wait and devart_private.only_holds_refuse(v_call, v_model.id, v_answer) then
+        v_routing := devart_private.deployments_to_try(
+            v_call, v_model, p_kinds, v_kind, p_failed, p_options -> 'conversation');
+        v_has_unusable_fallback := v_has_unusable_fallback or not v_routing.is_usable;
+        v_left := cardinality(v_routing.deployments);
+        select s.name into v_name from devart.service_registry s where s.id = v_model.id;
+        foreach v_deployment in array v_routing.deployments loop
+            v_left := v_left - 1;
+            -- Waiting for a healthy deployment is better than the last resort.
+            exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
+                and v_over_limit ->> 'code' = 'rate_limited';
+            v_call.deployment_id := v_deployment.id;
+            v_answer := devart_private.hold_affordable_call(
+                v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
+                p_hold_seconds);
+            exit models when (v_answer ->> 'admitted')::boolean;
+            if v_answer ? 'verdict' then
+                return v_answer;
+            elsif not v_answer ? 'rate_limit' then
+                v_refusal := coalesce(v_refusal, v_answer);
+                exit;
+            elsif v_answer ->> 'scope' <> 'deployment' or v_test_of is not null then
+                return devart_private.refuse_over_limit(v_call, v_answer, p_may_wait);
+            elsif p_may_wait and v_deployment.id = v_routing.pinned_id
+                and devart_private.is_brief_refusal(v_answer) then
                 return '{"verdict": "wait_for_holds"}';
+            elsif v_over_limit ->> 'retry_after' is null or (v_answer ->> 'retry_after')::numeric
+                < (v_over_limit ->> 'retry_after')::numeric then
+                v_over_limit := v_answer;
             end if;
-            v_refusal := coalesce(v_refusal, v_answer);
+        end loop;
+        if v_routing.retry_after is not null then
+            v_refusal := coalesce(v_refusal, jsonb_build_object(
+                'code', 'service_deferred', 'cooling_seconds', v_routing.retry_after));
         end if;
         v_fallbacks := coalesce(
             v_fallbacks[2:], devart_private.fallbacks_of(v_call.service_id, p_task_id));
-        if v_fallbacks = '{}' or v_test_of is not null
+        if v_fallbacks = '{}' or v_test_of is not null or v_routing.is_bound
             or v_refusal ->> 'code' in ('stopped', 'paused', 'price_unknown') and p_failed = '{}'
         then
+            -- A request that is too large for one deployment may fit another later.
+            if v_over_limit ->> 'code' = 'rate_limited'
+                or v_over_limit is not null and v_refusal is null then
+                return devart_private.refuse_over_limit(v_call, v_over_limit, p_may_wait);
+            end if;
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
@@ -22933,16 +23840,20 @@ begin
 
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, output_cap, project_id, key_id, user_id, tags
+        streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
+        provider
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags
+        v_call.tags, v_deployment.id, v_deployment.provider
     );
     return v_answer || jsonb_build_object(
         'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
-        'provider', v_model.provider, 'upstream', v_model.upstream);
+        'deployment_id', v_deployment.id, 'has_alternative', v_left > 0, 'pin', v_routing.pin,
+        'provider', v_deployment.provider,
+        'upstream', case when strpos(v_deployment.upstream, '*') > 0 then v_model.upstream
+            else v_deployment.upstream end);
 end
 $$;
 reset role;
@@ -23075,9 +23986,9 @@ $$;
 
 -- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
 -- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds, tiers and
--- billed_usd. Returns the cost in US dollars. Calling it again changes nothing; a call that was
--- presumed spent is corrected.
+-- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
+-- retry_after, pin, response_digest, tiers and billed_usd. Returns the cost in US dollars. Calling
+-- it again changes nothing; a call that was presumed spent is corrected.
 drop function if exists devart_private.finish_model_call(
     uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
@@ -23094,6 +24005,8 @@ declare
     v_known int;
     v_withheld text;
     v_settled jsonb;
+    v_has_several boolean;
+    v_defer_seconds float8 := p_result ->> 'defer_seconds';
 begin
     perform from devart.holds h where h.id = p_id for no key update;
     select c.* into v_call from devart.model_calls c where c.id = p_id;
@@ -23113,6 +24026,13 @@ begin
         values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
                 p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
     end if;
+    v_has_several := v_call.deployment_id is not null and exists (
+        select from devart.model_deployments d
+        where d.model_id = v_call.service_id and d.id <> v_call.deployment_id);
+    if v_has_several and p_result ->> 'outcome' in ('succeeded', 'disconnected') then
+        perform devart_private.pin_deployment(
+            v_call, (p_result ->> 'pin')::uuid, (p_result ->> 'response_digest')::uuid);
+    end if;
     if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
         p_usage := devart_private.reprice_model_call(
             v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
@@ -23128,11 +24048,14 @@ begin
     if v_settled ? 'unpriced' then
         perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
     end if;
-    -- Rate limits are per model, so one of them does not defer a whole pattern.
-    if p_result ->> 'defer_seconds' is not null and strpos(v_call.model_used, '*') = 0 then
-        perform devart_private.defer_model(
-            v_call.service_id, (p_result ->> 'defer_seconds')::float8);
+    if v_has_several then
+        v_defer_seconds := devart_private.note_deployment_health(v_call, p_result);
     end if;
+    -- Rate limits are per model, so one of them does not defer a whole pattern.
+    if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
+        perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
+    end if;
+    perform devart_private.end_limited_call(p_id, p_usage, (p_result ->> 'status_code')::int);
 
     v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
     v_call.error := p_result ->> 'error';
@@ -23170,6 +24093,169 @@ begin
         error = 'the gateway did not finish the call before its hold expired'
     from devart.holds h
     where h.id = any (p_hold_ids) and h.for_gateway and c.id = h.id and c.outcome = 'running';
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/389_model_deployments.sql ----
+
+begin;
+-- Deployments: the providers that serve a model under its one name, price list and budget.
+
+-- Keeps a deployment for the provider and upstream that devart.models names, the primary one.
+create or replace function devart_private.sync_primary_deployment()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (new.provider, new.upstream) = (old.provider, old.upstream) then
+        return null;
+    elsif exists (
+        select from devart.model_deployments d
+        where (d.model_id, d.provider, d.upstream) = (new.id, new.provider, new.upstream)) then
+        delete from devart.model_deployments d
+        where (d.model_id, d.provider, d.upstream) = (new.id, old.provider, old.upstream);
+        return null;
+    end if;
+    update devart.model_deployments d
+    set provider = new.provider, upstream = new.upstream, failures = null, cooling_until = null,
+        last_error = null
+    where (d.model_id, d.provider, d.upstream) = (new.id, old.provider, old.upstream);
+    if not found then
+        insert into devart.model_deployments (model_id, provider, upstream)
+        values (new.id, new.provider, new.upstream);
+    end if;
+    return null;
+end
+$$;
+
+create or replace trigger models_sync_deployment after insert or update of provider, upstream
+    on devart.models
+    for each row execute function devart_private.sync_primary_deployment();
+
+-- A change of the model has its own entry.
+create or replace trigger model_deployments_audit after insert or update of weight or delete
+    on devart.model_deployments
+    for each row when (pg_catalog.pg_trigger_depth() = 0) execute function devart_private.audit();
+
+create or replace view devart.deployment_status with (security_invoker = true) as
+select
+    d.id, d.model_id, m.name as model, d.provider, d.upstream, d.weight,
+    (d.provider, d.upstream) = (m.provider, m.upstream) as is_primary,
+    case
+        when n.is_alone or m.health = 'no_gateway' then m.health
+        when not exists (
+            select from devart.gateways g where g.online_until > now() and g.providers ? d.provider)
+            then 'no_provider'
+        when d.failures = 0 then 'ok'
+        when d.failures > 0 then 'failing'
+        else 'untested'
+    end as health,
+    case when not n.is_alone and d.cooling_until > now() then d.cooling_until end as cooling_until,
+    case when n.is_alone then m.last_error else d.last_error end as last_error,
+    d.created_at
+from devart.model_deployments d
+join devart.model_status m on m.id = d.model_id
+cross join lateral (
+    select count(*) = 1 as is_alone from devart.model_deployments o where o.model_id = d.model_id
+) n;
+
+-- Adds a deployment to a model, or changes the weight of the one with this provider and upstream.
+-- upstream defaults to that of the provider's only deployment of the model, or else to the model's.
+-- Errors: 22023 an argument is out of range, or the provider speaks another API, P0002 no such
+-- model, 42501 not an admin.
+create or replace function devart.add_model_deployment(
+    model_id uuid, provider text, upstream text default null, weight int default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_provider constant text := replace(lower(add_model_deployment.provider), '-', '_');
+    v_model devart.models;
+    v_upstream text;
+    v_id uuid;
+begin
+    perform devart_private.require_installation_admin('money');
+    perform devart_private.check_length('upstream', add_model_deployment.upstream, 200);
+    if coalesce(v_provider !~ '^[a-z0-9][a-z0-9_]{0,63}$', true) then
+        perform devart_private.refuse_argument(
+            'provider', 'must be a name of up to 64 letters, digits and underscores');
+    elsif add_model_deployment.weight not between 1 and 1000000 then
+        perform devart_private.refuse_argument('weight', 'must be between 1 and 1000000');
+    end if;
+    perform devart_private.lock_services(array[add_model_deployment.model_id], true);
+    select m.* into v_model from devart.models m where m.id = add_model_deployment.model_id
+    for no key update;
+    if not found then
+        perform devart_private.refuse_argument('model_id',
+            format('%s is not the id of a model', add_model_deployment.model_id), 'P0002');
+    end if;
+    v_upstream := coalesce(add_model_deployment.upstream, (
+        select min(d.upstream) from devart.model_deployments d
+        where d.model_id = v_model.id and d.provider = v_provider having count(*) = 1
+    ), v_model.upstream);
+    if v_upstream <> v_model.upstream and strpos(v_upstream || v_model.upstream, '*') > 0 then
+        perform devart_private.refuse_argument(
+            'upstream', 'cannot be a pattern, or be set for a model that is a pattern');
+    elsif exists (
+        select from devart.gateways g
+        where g.online_until > now()
+          and g.providers -> v_provider -> 'kind' <> g.providers -> v_model.provider -> 'kind') then
+        perform devart_private.refuse_argument('provider', format(
+            '%s does not speak the same API as %s. Check GATEWAY_PROVIDER_%s_KIND',
+            v_provider, v_model.provider, upper(v_provider)));
+    end if;
+    update devart.model_deployments d set weight = coalesce(add_model_deployment.weight, d.weight)
+    where (d.model_id, d.provider, d.upstream) = (v_model.id, v_provider, v_upstream)
+    returning d.id into v_id;
+    if not found then
+        insert into devart.model_deployments as d (model_id, provider, upstream, weight)
+        values (v_model.id, v_provider, v_upstream, coalesce(add_model_deployment.weight, 1))
+        returning d.id into v_id;
+        -- The new deployment has quota, so what defer_model did no longer applies.
+        perform devart_private.put_service_off(s.id, null, null) from devart.service_registry s
+        where s.id = v_model.id and s.deferred_until > now()
+          and s.deferred_reason = 'the provider returned 429';
+    end if;
+    return v_id;
+end
+$$;
+
+-- Removes a deployment. If it is the primary one, the oldest other takes its place, and the model
+-- keeps its prices.
+-- Errors: 22023 the model cannot do without it, P0002 no such deployment, 42501 not an admin.
+create or replace function devart.remove_model_deployment(deployment_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_model devart.models;
+    v_removed devart.model_deployments;
+    v_next devart.model_deployments;
+begin
+    perform devart_private.require_installation_admin('money');
+    select d.* into v_removed from devart.model_deployments d
+    where d.id = remove_model_deployment.deployment_id;
+    perform devart_private.lock_services(array[v_removed.model_id], true);
+    select m.* into v_model from devart.models m where m.id = v_removed.model_id for no key update;
+    delete from devart.model_deployments d where d.id = v_removed.id returning d.* into v_removed;
+    if not found then
+        perform devart_private.refuse_argument('deployment_id', format(
+            '%s is not the id of a deployment', remove_model_deployment.deployment_id), 'P0002');
+    elsif (v_removed.provider, v_removed.upstream) <> (v_model.provider, v_model.upstream) then
+        return;
+    end if;
+    select d.* into v_next from devart.model_deployments d where d.model_id = v_model.id
+    order by d.created_at limit 1;
+    if not found then
+        perform devart_private.refuse_argument('deployment_id',
+            'This is the only deployment of the model. Add another first, or remove the model.');
+    elsif strpos(v_model.upstream, '*') > 0 then
+        perform devart_private.refuse_argument('deployment_id',
+            'The prices of a pattern come from its primary deployment. Change the provider of the '
+            'model instead.');
+    end if;
+    update devart.models m set provider = v_next.provider, upstream = v_next.upstream
+    where m.id = v_model.id;
 end
 $$;
 reset role;
@@ -23281,14 +24367,14 @@ begin
         required_capabilities, service_id, estimated_cost_usd, depends_on, condition, when_unmet,
         for_each, max_items, max_parallel, min_success, needs_approval, max_retries,
         timeout_seconds, when_exhausted, compensate_with, position, level, predecessors,
-        successors, reads, compensates)
+        successors, reads, compensates, concurrency_key, concurrency_limit)
     select
         p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
         t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
         ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
         t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
         t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
-        t.predecessors, t.successors, t.reads, t.compensates
+        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key, t.concurrency_limit
     from jsonb_array_elements(p_templates) as e (template)
     cross join lateral jsonb_to_record(e.template) as t (
         key text, title_template text, description_template text, payload_template jsonb,
@@ -23296,7 +24382,8 @@ begin
         depends_on text[], condition text, when_unmet text, for_each text, max_items int,
         max_parallel int, min_success int, needs_approval boolean, max_retries int,
         timeout_seconds int, when_exhausted text, compensate_with text, "position" int, level int,
-        predecessors int, successors int[], reads int[], compensates boolean);
+        predecessors int, successors int[], reads int[], compensates boolean,
+        concurrency_key text, concurrency_limit int);
 end
 $$;
 
@@ -23536,6 +24623,29 @@ begin
 end
 $$;
 
+-- The concurrency keys of a template's tasks, as a JSON array. A key is rendered as a description
+-- is. Errors: 22023.
+create or replace function devart_private.render_concurrency_keys(
+    p_template devart.task_templates, p_context jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_keys jsonb;
+    v_problem text;
+begin
+    select jsonb_agg(p.description order by p.item_index), min(p.reason) into v_keys, v_problem
+    from devart_private.plan_tasks(jsonb_build_object(
+        'title_template', '', 'description_template', p_template.concurrency_key,
+        'for_each', p_template.for_each, 'max_items', p_template.max_items), p_context) p;
+    if v_problem is not null then
+        perform devart_private.refuse_argument(
+            'concurrency_key', regexp_replace(v_problem, '^description_template ', ''));
+    end if;
+    return v_keys;
+end
+$$;
+
 -- Makes the tasks of a template whose turn has come; in a run that is retried it may have some.
 -- What became of it: waits (there are tasks), done (an empty list), later (somebody has some of
 -- them locked), unmet or failed, with the reason.
@@ -23570,7 +24680,7 @@ begin
             title, description, payload, item_index, status, open_dependencies, priority,
             service_id, required_capabilities, max_retries, estimated_cost_usd, needs_approval,
             timeout_seconds, workflow_run_id, template_id, created_by, trust, repository,
-            project_id)
+            project_id, concurrency_key, concurrency_limit)
         select
             p.title, p.description, p.payload, p.item_index,
             -- Until one of those before it ends (release_next).
@@ -23581,7 +24691,11 @@ begin
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
             p_run.id, p_template.id,
             -- Not the agent that ends the task before it, whose matter this is not.
-            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id
+            coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id,
+            case when p_template.concurrency_key is not null then (
+                select devart_private.render_concurrency_keys(p_template, v_from.context)
+            ) ->> coalesce(p.item_index, 0) end,
+            p_template.concurrency_limit
         from planned p where p.outcome = 'task' order by p.item_index
         returning t.id, t.item_index
     )
@@ -29791,7 +30905,7 @@ end
 $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
--- which it may have caused.
+-- which it may have caused. Nor is the error of a function tool that met a rate limit.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -29799,6 +30913,11 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_run.outcome = 'failed' and p_run.retry_count = p_call.retry_count
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        and not exists (
+            select from devart_private.rate_limited_requests r
+            where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
+              and r.attempt < p_call.attempt
+              and r.refused_at between p_run.created_at and p_run.finished_at)
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.
@@ -30065,19 +31184,28 @@ end
 $$;
 
 -- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
+drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
 create or replace function devart_private.pay_for_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8
+    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8,
+    p_may_wait boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_hold jsonb := devart_private.reserve_model_call(
-        p_service_id, p_service_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
-        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
+    v_hold jsonb := devart_private.hold_within_server_limit(p_call, p_service_id, p_hold_seconds);
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
         return devart_private.start_tool_call(p_call, p_decision);
+    elsif v_hold ? 'rate_limit' then
+        perform devart_private.note_rate_limited(
+            p_call.task_id, p_call.attempt, p_call.digest, v_hold);
+        if p_may_wait and devart_private.is_brief_refusal(v_hold) then
+            return '{"verdict": "wait_for_limit"}';
+        end if;
+        return devart_private.record_tool_call(p_call, 'refused', 'refused', format(
+            'The tool %s did not run: %s. Retry in %s s.', p_call.tool, v_hold ->> 'reason',
+            v_hold ->> 'retry_after'));
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
@@ -30098,11 +31226,12 @@ $$;
 
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one) and awaited_id (the call_id of an earlier verdict running).
+-- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running).
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
 --   running          ask again soon
+--   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
 create or replace function devart_private.begin_server_call(
@@ -30184,7 +31313,8 @@ begin
         return '{"verdict": "connect"}';
     end if;
     return devart_private.pay_for_tool_call(
-        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8);
+        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8,
+        p_state @> '{"may_wait": true}');
 end
 $$;
 reset role;
@@ -30229,6 +31359,7 @@ begin
     end if;
     perform from devart.tasks t where t.id = v_call.task_id for no key update;
     v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
+    perform devart_private.end_limited_call(p_id, '{}');
     update devart.tool_calls c
     -- A call that can safely run again needs no user, so its error is replayed like any other.
     set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
@@ -30366,6 +31497,589 @@ set search_path = pg_catalog, pg_temp as $$
         format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
         order by x.attempt)
     from explained x where x.cause is not null
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/460_rate_limits.sql ----
+
+begin;
+-- Setting and listing rate limits.
+
+create or replace trigger rate_limits_audit
+    after insert or update or delete on devart_private.rate_limits
+    for each row execute function devart_private.audit();
+
+-- The thing that a limit applies to. All columns are null if it does not exist. user_id: the owner
+-- of a personal key.
+create or replace function devart_private.rate_limit_subject(
+    p_scope text, p_id uuid,
+    out name text, out project_id uuid, out service_id uuid, out user_id uuid
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    case p_scope
+    when 'key' then
+        select k.name, k.project_id, k.user_id into name, project_id, user_id
+        from devart.gateway_keys k where k.id = p_id and k.revoked_at is null;
+    when 'agent' then
+        select a.name, a.project_id into name, project_id from devart.agents a where a.id = p_id;
+    when 'project' then
+        select p.name, p.id into name, project_id from devart.projects p where p.id = p_id;
+    when 'deployment' then
+        select s.name || '@' || d.provider, s.id into name, service_id
+        from devart.model_deployments d join devart.service_registry s on s.id = d.model_id
+        where d.id = p_id;
+    when 'tool_server' then
+        select s.name, s.id into name, service_id from devart.tool_servers s where s.id = p_id;
+    end case;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_rate_limit(p_field text, p_value bigint)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_value < 1 then
+        perform devart_private.refuse_argument(p_field, 'must be at least 1');
+    elsif p_value > 1e12 then
+        perform devart_private.refuse_argument(p_field, 'must be at most 1000000000000');
+    end if;
+end
+$$;
+
+-- Replaces all three limits; null is unlimited. Errors: 22023, P0002 no such scope_id, 42501 not an
+-- admin of the project (key, agent) or of the installation (other scopes).
+create or replace function devart.set_rate_limit(
+    scope text, scope_id uuid default null, requests_per_minute bigint default null,
+    tokens_per_minute bigint default null, calls_in_flight bigint default null
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_id uuid := coalesce(scope_id, case scope when 'project' then devart.current_project() end);
+    v_subject record;
+begin
+    perform devart_private.require_admin('money');
+    if scope in ('project', 'deployment', 'tool_server') then
+        perform devart_private.require_installation_admin('money');
+    elsif coalesce(scope, '') not in ('key', 'agent') then
+        perform devart_private.refuse_argument(
+            'scope', 'must be key, agent, project, deployment or tool_server');
+    end if;
+    perform devart_private.check_rate_limit('requests_per_minute', requests_per_minute),
+        devart_private.check_rate_limit('tokens_per_minute', tokens_per_minute),
+        devart_private.check_rate_limit('calls_in_flight', calls_in_flight);
+    if scope = 'tool_server' and tokens_per_minute is not null then
+        perform devart_private.refuse_argument(
+            'tokens_per_minute', 'does not apply to a tool server');
+    elsif v_id is null then
+        perform devart_private.refuse_argument('scope_id', 'is required');
+    end if;
+    v_subject := devart_private.rate_limit_subject(scope, v_id);
+    if v_subject.name is null
+       or scope in ('key', 'agent') and not devart_private.in_project(v_subject.project_id) then
+        perform devart_private.refuse_argument(
+            'scope_id', format('No %s has the id %s.', replace(scope, '_', ' '), v_id), 'P0002');
+    end if;
+
+    if coalesce(requests_per_minute, tokens_per_minute, calls_in_flight) is null then
+        delete from devart_private.rate_limits l where l.id = v_id;
+        return;
+    end if;
+    insert into devart_private.rate_limits values (
+        v_id, scope, v_subject.project_id, requests_per_minute, tokens_per_minute, calls_in_flight)
+    on conflict (id) do update
+        set requests_per_minute = excluded.requests_per_minute,
+            tokens_per_minute = excluded.tokens_per_minute,
+            calls_in_flight = excluded.calls_in_flight;
+end
+$$;
+
+-- Deployments and tool servers are listed even without a limit. Their usage is that of all
+-- projects, so it is shown only to callers who may read shared costs.
+create or replace function devart.rate_limits()
+returns table (
+    scope text, scope_id uuid, name text, requests_per_minute bigint, tokens_per_minute bigint,
+    calls_in_flight bigint, requests_used bigint, tokens_used bigint, calls_running bigint
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_is_operator boolean := not devart_private.is_api_caller();
+    v_is_admin boolean := v_is_operator or devart.get_my_role() = 'admin';
+    v_sees_all boolean := v_is_operator or devart.may_administer('money');
+    v_sees_shared boolean := v_sees_all or devart.reads_shared_costs();
+begin
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    select i.scope, i.id, s.name, l.requests_per_minute, l.tokens_per_minute, l.calls_in_flight,
+        u.requests, u.tokens, u.running
+    from (
+        select o.scope, o.id from devart_private.rate_limits o
+        where o.project_id = v_project_id or o.scope = 'project' and v_sees_all
+        union all
+        select 'deployment', d.id from devart.model_deployments d
+        union all
+        select 'tool_server', t.id from devart.tool_servers t) i
+    cross join devart_private.rate_limit_subject(i.scope, i.id) s
+    left join devart_private.rate_limits l on l.id = i.id
+    left join lateral (
+        select coalesce(sum(w.requests), 0)::bigint as requests,
+            coalesce(sum(w.tokens), 0)::bigint as tokens,
+            devart_private.count_in_flight(l.id) as running
+        from devart_private.rate_limit_usage w
+        where w.limit_id = l.id and w.counted_until > now()
+    ) u on l.id is not null and (s.service_id is null or v_sees_shared)
+    where s.name is not null
+      and (s.user_id is null or v_is_admin or s.user_id = devart.my_user_id())
+      and (s.service_id is null or v_sees_all
+           or devart_private.service_usable(s.service_id, v_project_id))
+    order by i.scope, s.name, i.id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/461_rate_limit_counts.sql ----
+
+begin;
+-- Counting calls against rate limits. The counts of a limit change only while its row is locked.
+--
+-- p_tokens is what a call counts for its caller, and p_sent_tokens what it counts for a deployment.
+-- They differ when the gateway adds an output cap.
+
+-- The holds of a killed gateway expire, so its calls stop counting without any cleanup.
+create or replace function devart_private.count_in_flight(p_limit_id uuid)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select count(*) from devart_private.rate_limit_calls c
+        where c.limit_id = p_limit_id and (
+            select h.status = 'HELD' and h.expires_at > clock_timestamp()
+            from devart.holds h where h.id = c.call_id));
+end
+$$;
+
+-- Why one limit refuses a call now, or null.
+create or replace function devart_private.refusal_by_limit(
+    p_limit devart_private.rate_limits, p_tokens bigint
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_until timestamptz;
+    v_measure text;
+    v_subject text;
+    v_amount text;
+begin
+    if p_tokens > p_limit.tokens_per_minute then
+        v_measure := 'tokens_per_minute';
+    else
+        -- The latest second that must leave the window before the call fits.
+        select w.counted_until, case when w.requests >= p_limit.requests_per_minute
+            then 'requests_per_minute' else 'tokens_per_minute' end
+        into v_until, v_measure
+        from (
+            select u.counted_until, sum(u.requests) over later as requests,
+                sum(u.tokens) over later as tokens
+            from devart_private.rate_limit_usage u
+            where u.limit_id = p_limit.id and u.counted_until > v_now
+            window later as (order by u.counted_until desc)) w
+        where w.requests >= p_limit.requests_per_minute
+           or w.tokens + p_tokens > p_limit.tokens_per_minute
+        order by w.counted_until desc limit 1;
+    end if;
+    if v_measure is null then
+        if p_limit.calls_in_flight is null
+           or devart_private.count_in_flight(p_limit.id) < p_limit.calls_in_flight then
+            return null;
+        end if;
+        v_measure := 'calls_in_flight';
+        v_until := v_now + interval '1 second';
+    end if;
+
+    v_subject := format('the %s "%s"', replace(p_limit.scope, '_', ' '),
+        (devart_private.rate_limit_subject(p_limit.scope, p_limit.id)).name);
+    v_amount := format('%s (%s)', replace(v_measure, '_', ' '), to_jsonb(p_limit) ->> v_measure);
+    return jsonb_build_object(
+        'admitted', false, 'scope', p_limit.scope, 'rate_limit', p_limit.scope || '.' || v_measure
+    ) || case when v_until is null then jsonb_build_object(
+        'code', 'request_too_large',
+        'reason', format(
+            'the request counts as %s tokens, and exceeds the whole limit on %s of %s',
+            p_tokens, v_amount, v_subject))
+    else jsonb_build_object(
+        'code', 'rate_limited',
+        'reason', format('%s has reached its limit on %s', v_subject, v_amount),
+        -- The clients of OpenAI and Anthropic ignore a Retry-After above 60.
+        'retry_after', least(ceil(extract(epoch from v_until - v_now)), 60)) end;
+end
+$$;
+
+-- Why these limits refuse a call now, or null. Takes no lock. A caller's limit is named before a
+-- deployment's, since another deployment would not help.
+create or replace function devart_private.rate_refusal(
+    p_ids uuid[], p_tokens bigint, p_sent_tokens bigint default null
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select r.refusal
+        from devart_private.rate_limits l, devart_private.refusal_by_limit(l, coalesce(
+            case l.scope when 'deployment' then p_sent_tokens end, p_tokens)) as r (refusal)
+        where l.id = any (p_ids) and r.refusal is not null
+        order by l.scope = 'deployment', (r.refusal ->> 'retry_after')::int desc nulls first, l.id
+        limit 1);
+end
+$$;
+
+-- Adds to the current second of a locked limit, and returns when that stops counting. The window
+-- is at least a second longer than a minute, since a provider sees each call a little later.
+create or replace function devart_private.add_rate_usage(
+    p_limit_id uuid, p_requests bigint, p_tokens bigint
+)
+returns timestamptz language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_until constant timestamptz := date_trunc('second', v_now) + interval '62 seconds';
+begin
+    update devart_private.rate_limit_usage u
+    set requests = u.requests + p_requests, tokens = u.tokens + p_tokens
+    where u.limit_id = p_limit_id and u.counted_until = v_until;
+    if not found then
+        insert into devart_private.rate_limit_usage
+        values (p_limit_id, v_until, p_requests, p_tokens);
+        delete from devart_private.rate_limit_usage u
+        where u.limit_id = p_limit_id and u.counted_until <= v_now;
+        delete from devart_private.rate_limit_calls c
+        where c.limit_id = p_limit_id
+          and (select h.status = 'HELD' from devart.holds h where h.id = c.call_id) is not true;
+    end if;
+    return v_until;
+end
+$$;
+
+-- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
+-- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
+-- that a deployment counts even if the reply is shorter.
+create or replace function devart_private.count_limited_call(
+    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_locked uuid[] := array(
+        select l.id from devart_private.rate_limits l where l.id = any (p_ids)
+        order by l.id for no key update);
+    v_refusal jsonb;
+    v_limit record;
+    v_until timestamptz;
+begin
+    v_refusal := devart_private.rate_refusal(v_locked, p_tokens, p_sent_tokens);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    for v_limit in
+        select l.id, case l.scope when 'deployment' then p_sent_tokens else p_tokens end as tokens,
+            case l.scope when 'deployment' then p_least_output else 0 end as least_output
+        from devart_private.rate_limits l where l.id = any (v_locked)
+    loop
+        v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
+        insert into devart_private.rate_limit_calls
+        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output);
+    end loop;
+    return null;
+end
+$$;
+
+-- Replaces a call's estimate by its usage, which is null if the provider served nothing. A caller
+-- gets the request back if the provider was at fault, so that a failover counts once.
+create or replace function devart_private.end_limited_call(
+    p_call_id uuid, p_usage jsonb, p_status_code int default null
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_ids uuid[] := array(
+        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = p_call_id);
+    v_is_returned boolean;
+    v_output numeric;
+    v_other numeric;
+    v_excess bigint;
+    v_call record;
+begin
+    if v_ids = '{}' then
+        return;
+    end if;
+    v_is_returned := p_usage is null
+        and coalesce(p_status_code = 429 or p_status_code >= 500, true);
+    select sum(u.value::numeric) filter (where u.key = 'output_token'),
+        coalesce(sum(u.value::numeric) filter (where u.key <> 'output_token'), 0)
+    into v_output, v_other
+    -- Audio tokens are part of the input and output.
+    from jsonb_each_text(p_usage - 'audio_token') u where u.key like '%token';
+    perform from devart_private.rate_limits l where l.id = any (v_ids)
+    order by l.id for no key update;
+    for v_call in
+        delete from devart_private.rate_limit_calls c using devart_private.rate_limits l
+        where c.call_id = p_call_id and l.id = c.limit_id
+        returning c.*, l.scope
+    loop
+        v_excess := case when p_usage is null then 0
+            else least(v_other + greatest(v_output, v_call.least_output), 1e12) end - v_call.tokens;
+        if v_excess > 0 then
+            perform devart_private.add_rate_usage(v_call.limit_id, 0, v_excess);
+        elsif v_excess < 0 or v_is_returned then
+            update devart_private.rate_limit_usage u
+            set tokens = u.tokens + v_excess,
+                requests = u.requests - (v_is_returned and v_call.scope <> 'deployment')::int
+            where u.limit_id = v_call.limit_id and u.counted_until = v_call.counted_until;
+        end if;
+    end loop;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/462_limited_holds.sql ----
+
+begin;
+-- Holding money for a model call or a tool call within its rate limits. The limits are checked
+-- without a lock, and again with one after the hold. A refusal leaves no lock and no write.
+
+-- The output cap for a request that has none, or null. Providers count the cap against their quota,
+-- so the model's maximum would use up a token limit in a few calls. An unknown model may have a
+-- small context. All choices must fit in the limit beside the input.
+create or replace function devart_private.default_output_cap(
+    p_deployment_id uuid, p_input_tokens bigint, p_choices int
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select least(greatest(r.room / greatest(p_choices, 1), 16), (
+            select case when m.max_output_tokens is null then 4096 else 16384 end
+            from devart.model_deployments d join devart.models m on m.id = d.model_id
+            where d.id = l.id))
+        from devart_private.rate_limits l,
+            least(l.tokens_per_minute / 4, l.tokens_per_minute - p_input_tokens) as r (room)
+        where l.id = p_deployment_id and l.tokens_per_minute is not null);
+end
+$$;
+
+-- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
+-- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
+create or replace function devart_private.hold_within_limits(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
+    p_hold_seconds float8, p_asked_output bigint
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[] := array(
+        select l.id from devart_private.rate_limits l where l.id in (
+            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+    v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
+    v_output bigint := coalesce(p_asked_output, 0);
+    v_answer jsonb;
+    v_refusal jsonb;
+begin
+    if v_ids = '{}' then
+        return devart_private.hold_model_call(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
+            p_choices, p_hold_seconds);
+    elsif p_call.route <> 'embeddings' and devart_private.default_output_cap(
+        p_call.deployment_id, p_input_tokens, p_choices) is not null then
+        v_output := coalesce(p_most::bigint * p_choices, 0);
+    end if;
+    v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    begin
+        v_answer := devart_private.hold_model_call(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
+            p_choices, p_hold_seconds);
+        if not (v_answer ->> 'admitted')::boolean then
+            return v_answer;
+        end if;
+        v_output := least(v_output, (v_answer ->> 'output_cap')::bigint * p_choices);
+        -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
+        v_refusal := devart_private.count_limited_call(
+            v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
+            case p_call.route when 'messages' then 0 else v_output end);
+        if v_refusal is not null then
+            raise sqlstate 'DV429';
+        end if;
+    exception when sqlstate 'DV429' then
+        -- A session that waited for the undone locks may wait for this whole transaction, ahead of
+        -- it in the row's queue. Holding again here, for another deployment, could deadlock.
+        return v_refusal || '{"verdict": "wait_for_holds"}';
+    end;
+    perform devart_private.forget_rate_limited(
+        p_call.task_id, p_call.attempt, p_call.request_digest);
+    return v_answer;
+end
+$$;
+
+create or replace function devart_private.hold_tool_call(
+    p_call devart.tool_calls, p_server_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.reserve_model_call(
+        p_server_id, p_server_id, p_call.agent_id, p_call.task_id, p_call.attempt, 'call', 1, 0,
+        0, 1, p_hold_seconds, p_call.key_id, p_call.tags);
+end
+$$;
+
+-- hold_tool_call, or a refusal of rate_refusal.
+create or replace function devart_private.hold_within_server_limit(
+    p_call devart.tool_calls, p_server_id uuid, p_hold_seconds float8
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answer jsonb;
+    v_refusal jsonb;
+begin
+    if not exists (select from devart_private.rate_limits l where l.id = p_server_id) then
+        return devart_private.hold_tool_call(p_call, p_server_id, p_hold_seconds);
+    end if;
+    v_refusal := devart_private.rate_refusal(array[p_server_id], 0);
+    if v_refusal is not null then
+        return v_refusal;
+    end if;
+    begin
+        v_answer := devart_private.hold_tool_call(p_call, p_server_id, p_hold_seconds);
+        if not (v_answer ->> 'admitted')::boolean then
+            return v_answer;
+        end if;
+        v_refusal := devart_private.count_limited_call(
+            array[p_server_id], (v_answer ->> 'call_id')::uuid, 0, 0, 0);
+        if v_refusal is not null then
+            raise sqlstate 'DV429';
+        end if;
+    exception when sqlstate 'DV429' then
+        return v_refusal;
+    end;
+    perform devart_private.forget_rate_limited(p_call.task_id, p_call.attempt, p_call.digest);
+    return v_answer;
+end
+$$;
+
+-- Whether a refused call should wait at the gateway, since there may soon be room.
+create or replace function devart_private.is_brief_refusal(p_refusal jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((p_refusal ->> 'retry_after')::int <= 10, false)
+$$;
+
+-- The verdict of begin_model_call on a call that a limit refuses.
+create or replace function devart_private.refuse_over_limit(
+    p_call devart.model_calls, p_refusal jsonb, p_may_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- Also for a call that waits, since its client may time out.
+    if p_refusal ->> 'code' = 'rate_limited' then
+        perform devart_private.note_rate_limited(
+            p_call.task_id, p_call.attempt, p_call.request_digest, p_refusal);
+    end if;
+    if p_may_wait and devart_private.is_brief_refusal(p_refusal) then
+        return '{"verdict": "wait_for_holds"}';
+    end if;
+    return p_refusal || '{"verdict": "refused"}';
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/463_rate_limited_tasks.sql ----
+
+begin;
+-- Tasks that meet a rate limit. The attempt keeps its lease, so that its client can retry. If it
+-- reports a failure instead, the task is requeued and uses no retry. Callers have locked the task.
+
+-- Does nothing for a call without a task.
+create or replace function devart_private.note_rate_limited(
+    p_task_id uuid, p_attempt int, p_digest uuid, p_refusal jsonb
+)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.rate_limited_requests (task_id, attempt, digest, reason, retry_at)
+    values (p_task_id, p_attempt, p_digest, p_refusal ->> 'reason',
+            clock_timestamp() + make_interval(secs => (p_refusal ->> 'retry_after')::int))
+    on conflict (task_id, attempt, digest) do update
+        set reason = excluded.reason, retry_at = excluded.retry_at;
+    delete from devart_private.rate_limited_requests r where r.ctid = any (array(
+        select o.ctid from devart_private.rate_limited_requests o
+        where o.refused_at < now() - interval '7 days'
+        order by o.refused_at limit 10 for update skip locked));
+end
+$$;
+
+create or replace function devart_private.forget_rate_limited(
+    p_task_id uuid, p_attempt int, p_digest uuid
+)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.rate_limited_requests r
+    where r.task_id = p_task_id and r.attempt = p_attempt and r.digest = p_digest;
+end
+$$;
+
+-- For report_task_failure (pg_devart/src/tasks/fail.rs). If a request of the current attempt is
+-- still refused, schedules the task for when there is room and returns it.
+create or replace function devart_private.requeue_rate_limited(p_task_id uuid)
+returns setof devart.tasks language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_request devart_private.rate_limited_requests;
+begin
+    select r.* into v_request from devart_private.rate_limited_requests r
+    where r.task_id = p_task_id
+      and r.attempt = (select t.attempt from devart.tasks t where t.id = p_task_id)
+    order by r.retry_at desc limit 1;
+    if not found then
+        return;
+    end if;
+    -- A direct change to SCHEDULED would be recorded as a failed attempt.
+    update devart.tasks t
+    set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null,
+        last_error = 'Rate-limited: ' || v_request.reason
+    where t.id = p_task_id;
+    -- The jitter grows, so that tasks which share a limit do not all return at once.
+    update devart.tasks t
+    set status = 'SCHEDULED', run_at = greatest(v_request.retry_at, clock_timestamp())
+        + make_interval(secs => 1 + random() * 2 ^ least(t.attempt, 8))
+    where t.id = p_task_id and t.status = 'TODO';
+    perform devart_private.pass_turn_on(p_task_id);
+    return query select t.* from devart.tasks t where t.id = p_task_id;
+end
 $$;
 reset role;
 commit;
@@ -32635,7 +34349,7 @@ begin
     insert into devart_private.call_cost_days as d
     select
         c.service_id, c.day, coalesce(t.template_id, '00000000-0000-0000-0000-000000000000'),
-        coalesce(t.lane_id, 0),
+        coalesce(abs(t.lane_id), 0),
         case when c.cost_usd > 0 then round(ln(c.cost_usd::float8) / ln(1.01::float8))
             else -9999 end,
         sum(c.calls), max(c.cost_usd)
@@ -32686,7 +34400,7 @@ begin
         return;
     end if;
     return query
-    select t.template_id, t.lane_id, c.cost_usd, 1::bigint
+    select t.template_id, abs(t.lane_id), c.cost_usd, 1::bigint
     from (
         select (array_agg(c.task_id))[1] as task_id, greatest(sum(c.amount_usd), 0) as cost_usd
         from devart.charges c
@@ -34987,6 +36701,8 @@ begin
         'trust', t.trust)
     from unnest(p_task_ids) with ordinality as u (task_id, place)
     join devart.tasks t on t.id = u.task_id
+    -- A task with a concurrency key is announced when the key has a slot for it.
+    where t.lane_id > 0 or p_kind = 'dead'
     order by u.place;
     if found then
         perform devart_private.wake('rabbitmq.task');
@@ -40615,6 +42331,12 @@ set search_path = pg_catalog, pg_temp as $$
             end) k (kind)
         where e.task_id = p_task_id and k.kind is not null
           and devart_private.topics_at(e.at) ? 'rabbitmq.task'
+          -- A task with a concurrency key is announced only when the key has a slot for it.
+          and not exists (
+              select from devart.tasks t
+              where t.id = p_task_id and t.concurrency_key is not null and (
+                  k.kind = 'delay'
+                  or k.kind = 'invite' and t.lane_id < 0 and t.attempt = e.attempt))
         order by e.id desc limit 50
     ), next as materialized (
         select o.payload, o.created_at from devart_private.outbox o
@@ -41193,10 +42915,11 @@ set search_path = pg_catalog, pg_temp as $$
         nullif(p_call.outcome::text, 'succeeded'),
         jsonb_build_object(
             'gen_ai.operation.name', o.operation,
-            'gen_ai.provider.name', coalesce(m.provider, 'unknown'),
+            'gen_ai.provider.name', coalesce(p_call.provider, m.provider, 'unknown'),
             'gen_ai.request.model', p_call.model_asked,
             'gen_ai.response.model',
-                case when strpos(m.upstream, '*') > 0 then p_call.model_asked else m.upstream end,
+                case when strpos(m.upstream, '*') > 0 then p_call.model_asked
+                    else coalesce(d.upstream, m.upstream) end,
             'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
             'devart.call.id', p_call.id, 'devart.key.id', p_call.key_id,
             'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
@@ -41205,6 +42928,7 @@ set search_path = pg_catalog, pg_temp as $$
     from (select case p_call.route when 'embeddings' then 'embeddings' else 'chat' end)
         as o (operation)
     left join devart.models m on m.id = p_call.service_id
+    left join devart.model_deployments d on d.id = p_call.deployment_id
 $$;
 
 -- The stored bodies of a model call. devart.model_call_bodies shows them only to members.
@@ -41650,12 +43374,16 @@ begin;
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
     run_at timestamptz, max_retries int, estimated_cost_usd numeric, depends_on uuid[],
     needs_approval boolean,
-    traceparent text, idempotency_key text, timeout_seconds int
+    traceparent text, idempotency_key text, timeout_seconds int,
+    concurrency_key text default null, concurrency_limit int default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -41668,7 +43396,8 @@ begin
         required_capabilities => required_capabilities, run_at => run_at,
         max_retries => max_retries, estimated_cost_usd => estimated_cost_usd,
         depends_on => depends_on, needs_approval => needs_approval, traceparent => traceparent,
-        idempotency_key => idempotency_key, timeout_seconds => timeout_seconds);
+        idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
+        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit);
 end
 $$;
 
@@ -42307,6 +44036,7 @@ begin
     when 'lanes_deleted' then return devart_private.tidy_lanes(100);
     when 'outliers_marked' then return devart_private.mark_flagged(1000);
     when 'rescued' then return devart_private.rescue_expired_leases(1000);
+    when 'slots_offered' then return devart_private.check_concurrency_keys(500);
     when 'runs_timed_out' then return devart_private.end_overdue_runs(100);
     when 'agents_refreshed' then return devart_private.refresh_agent_status();
     when 'approvals_expired' then return devart_private.expire_approvals();
@@ -42365,6 +44095,7 @@ declare
         'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
         'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
         'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
+        'slots_offered',
         'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
     v_done jsonb;
     v_failed jsonb := '{}';
@@ -43187,6 +44918,8 @@ create policy model_catalog_read on devart.model_catalog for select to authentic
 create policy model_health_read on devart.model_health for select to authenticated
     using ((select devart.get_my_role()) is not null
            and id in (select m.id from devart.models m));
+create policy model_deployments_read on devart.model_deployments for select to authenticated
+    using (model_id in (select m.id from devart.models m));
 create policy gateways_read on devart.gateways for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy gateways_read_by_agents on devart.gateways for select to devart_agent
@@ -43391,7 +45124,8 @@ begin;
 comment on function devart.create_task is
     'Creates a task and returns its row. Without a priority it inherits its parent''s, or is '
     'MEDIUM. timeout_seconds limits each attempt. The same idempotency_key returns the first '
-    'task, or raises 23505 if the other arguments differ.';
+    'task, or raises 23505 if the other arguments differ. At most concurrency_limit tasks with '
+    'the same concurrency_key run at once.';
 comment on function devart.create_tasks is
     'Creates tasks from a JSON array and returns their ids in order. Each element takes the '
     'arguments of create_task, except depends_on and needs_approval.';
@@ -43615,6 +45349,13 @@ comment on function devart.share_service is
     'Shares a service with all projects or with some. For admins of the installation.';
 comment on function devart.shared_services is
     'Returns shared services with the spending of the current project. Used by service_status.';
+
+comment on function devart.set_rate_limit is
+    'Replaces the rate limits of a key, agent, project, deployment or tool_server. Null is '
+    'unlimited. For admins.';
+comment on function devart.rate_limits is
+    'Lists rate limits with their usage in the last minute. Deployments and tool servers are '
+    'listed even without a limit.';
 reset role;
 commit;
 
@@ -43635,6 +45376,11 @@ comment on function devart.update_model_prices is
     'catalog has newer entries to load first. For admins.';
 comment on function devart.remove_model is
     'Removes a model from the gateway. Its service is disabled and keeps its ledger. For admins.';
+comment on function devart.add_model_deployment is
+    'Adds a provider that serves a model, or changes its weight. It shares the model''s name, '
+    'prices and budget. For admins.';
+comment on function devart.remove_model_deployment is
+    'Removes a deployment, unless it is its model''s only one. For admins.';
 comment on function devart.gateway_token is
     'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
 comment on function devart.model_call_bodies is
@@ -44137,6 +45883,8 @@ comment on view devart.marketplace is
     'The version of each marketplace item that is installed by default.';
 comment on table devart.marketplace_items is
     'Published versions of workflows and agents.';
+comment on view devart.deployment_status is
+    'The deployments of each model, with their weights, health and cool-downs.';
 comment on view devart.model_status is
     'Each model with its provider, health, budget and prices per million tokens.';
 comment on view devart.queue_depth is
@@ -44325,6 +46073,10 @@ comment on column devart.tasks.needs_approval is
     'Whether its current content must be approved before it runs.';
 comment on column devart.tasks.open_dependencies is
     'The number of unfinished dependencies.';
+comment on column devart.tasks.concurrency_key is
+    'Tasks of a project that have the same key share a limit on how many run at once.';
+comment on column devart.tasks.concurrency_limit is
+    'The task starts only while fewer tasks of its concurrency key are running.';
 comment on column devart.tasks.replay_of is
     'The task that this one copies, which may have been deleted.';
 comment on column devart.tasks.repository is
@@ -44477,7 +46229,8 @@ grant select on
     to authenticated;
 grant insert (title, description, priority, payload, parent_task_id, service_id,
               required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-              traceparent, timeout_seconds, needs_approval, request_digest, status, project_id)
+              traceparent, timeout_seconds, needs_approval, request_digest, status, project_id,
+              concurrency_key, concurrency_limit)
     on devart.tasks to authenticated, devart_agent;
 -- Not run_at: it decides the status, whose history only update_task and its like may write.
 grant update (title, description, priority, payload, service_id, required_capabilities,
@@ -44499,7 +46252,7 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int),
+        uuid[], boolean, text, text, int, text, int),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -44787,6 +46540,9 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_health to authenticated;
+grant select on devart.model_deployments, devart.deployment_status to authenticated;
+grant execute on function devart.add_model_deployment, devart.remove_model_deployment
+    to authenticated;
 grant execute on function devart.test_model, devart.update_model_prices to authenticated;
 grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
@@ -44797,6 +46553,7 @@ grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
 grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
     to authenticated;
+grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
 
 -- Gateway keys
 grant select on devart.gateway_keys to authenticated;
