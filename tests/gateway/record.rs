@@ -100,6 +100,11 @@ async fn a_conversation_of_200_turns_takes_at_most_three_times_its_final_size() 
             .as_array_mut()
             .context("messages")?
             .push(reply);
+        // When another test drops a database, every session forgets the page that it was filling.
+        // Vacuum records the free space there, so that it is used again.
+        sqlx::raw_sql("vacuum devart_private.model_messages")
+            .execute(&world.db.owner)
+            .await?;
     }
     let stored: i64 = sqlx::query_scalar(
         "select pg_total_relation_size('devart_private.model_messages')
