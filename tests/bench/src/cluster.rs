@@ -4,11 +4,39 @@ use std::process::Command;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use devart_stack::cluster::ClusterOptions;
+use devart_common::random;
+use devart_stack::cluster::{ClusterOptions, StopMode};
 use devart_tests::cluster::{DATABASE, Guarded, migrate_with_logins};
 
 /// The tables that grow with devart's tasks.
 pub const TASK_TABLES: &str = "devart.tasks, devart.task_dependencies, devart.task_events";
+
+/// A migrated database that is only copied.
+const PRISTINE: &str = "pristine";
+
+/// A stopped cluster. Each scenario gets a copy, so none meets the rows or the vacuums of another.
+pub struct Template {
+    cluster: Guarded,
+    password: String,
+}
+
+impl Template {
+    pub async fn create() -> Result<Self> {
+        let password = random::word(32);
+        let cluster = Guarded::empty(ClusterOptions {
+            preload: false,
+            durable: false,
+            password: Some(password.clone()),
+            ..ClusterOptions::default()
+        })?;
+        migrate_with_logins(&cluster.url(DATABASE)).await?;
+        cluster.psql(DATABASE, include_str!("../sql/bare.sql"))?;
+        let copy = format!("create database {PRISTINE} template {DATABASE} strategy file_copy");
+        cluster.psql("postgres", &copy)?;
+        cluster.stop(StopMode::Fast)?;
+        Ok(Self { cluster, password })
+    }
+}
 
 /// A database of the cluster: migrated, with the bare tables beside it, unless it is a peer's.
 #[derive(Clone)]
@@ -18,18 +46,27 @@ pub struct BenchCluster {
 }
 
 impl BenchCluster {
-    pub async fn start() -> Result<Self> {
-        let cluster = Arc::new(Guarded::empty(ClusterOptions::default())?);
-        let bench = Self::prepare(cluster, DATABASE).await?;
-        bench.cluster.notifier(None).await;
-        Ok(bench)
+    pub async fn start(template: &Template) -> Result<Self> {
+        let cluster = Arc::new(Guarded::empty(ClusterOptions {
+            copy_of: Some(template.cluster.data_dir()),
+            password: Some(template.password.clone()),
+            ..ClusterOptions::default()
+        })?);
+        cluster.notifier(None).await;
+        sync()?;
+        Ok(Self {
+            cluster,
+            database: DATABASE,
+        })
     }
 
     /// The same once more in the same server, in another database, which the notifier does not serve: wake-ups are plain
     /// NOTIFY there.
     pub async fn with_plain_notify(&self, database: &'static str) -> Result<Self> {
+        self.sql(&format!("create database {database} template {PRISTINE}"))?;
         self.cluster.create_database(database)?;
-        Self::prepare(Arc::clone(&self.cluster), database).await
+        let cluster = Arc::clone(&self.cluster);
+        Ok(BenchCluster { cluster, database })
     }
 
     /// An empty database in the same server.
@@ -39,11 +76,14 @@ impl BenchCluster {
         Ok(BenchCluster { cluster, database })
     }
 
-    async fn prepare(cluster: Arc<Guarded>, database: &'static str) -> Result<Self> {
-        migrate_with_logins(&cluster.url(database)).await?;
-        let bench = BenchCluster { cluster, database };
-        bench.sql(include_str!("../sql/bare.sql"))?;
-        Ok(bench)
+    /// The process whose children are the server's other processes.
+    pub fn postmaster(&self) -> Result<u32> {
+        let file = self.sql("select pg_read_file('postmaster.pid')")?;
+        Ok(file
+            .lines()
+            .next()
+            .context("postmaster.pid is empty")?
+            .parse()?)
     }
 
     pub fn url(&self) -> String {
@@ -121,9 +161,7 @@ impl BenchCluster {
     pub fn come_to_rest(&self) -> Result<()> {
         self.sql("vacuum (analyze)")?;
         self.sql("checkpoint")?;
-        let synced = Command::new("sync").status()?;
-        ensure!(synced.success(), "sync failed");
-        Ok(())
+        sync()
     }
 
     /// Registers an agent and gives its id and key.
@@ -134,4 +172,9 @@ impl BenchCluster {
         let (id, key) = row.split_once(' ').context("register_agent gave no key")?;
         Ok((id.to_owned(), key.to_owned()))
     }
+}
+
+fn sync() -> Result<()> {
+    ensure!(Command::new("sync").status()?.success(), "sync failed");
+    Ok(())
 }

@@ -1,7 +1,8 @@
 //! Load over HTTP that takes little from the machine it measures: one thread, kept connections,
-//! one request written out beforehand.
+//! requests as plain text.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -9,11 +10,15 @@ use futures::future::try_join_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// The same request, sent over and over.
+/// How long the last responses may take.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Requests, each sent as soon as its connection is free.
 #[derive(Clone)]
 pub struct Load {
-    pub server: SocketAddr,
-    pub request: String,
+    /// The connections are spread over them.
+    pub servers: Vec<SocketAddr>,
+    pub request: Arc<dyn Fn() -> String + Send + Sync>,
     /// What each answer must begin with.
     pub expected: &'static str,
     pub connections: u32,
@@ -22,10 +27,16 @@ pub struct Load {
 impl Load {
     /// Requests answered per second.
     pub fn measure(&self, length: Duration) -> Result<f64> {
+        let (answered, took) = self.count(length)?;
+        Ok(answered as f64 / took.as_secs_f64())
+    }
+
+    /// How many requests were answered, and in what time.
+    pub fn count(&self, length: Duration) -> Result<(u64, Duration)> {
         let load = self.clone();
         std::thread::spawn(move || {
             tokio::runtime::Builder::new_current_thread()
-                .enable_io()
+                .enable_all()
                 .build()?
                 .block_on(load.run(length))
         })
@@ -33,15 +44,19 @@ impl Load {
         .map_err(|_| anyhow::anyhow!("the load's thread panicked"))?
     }
 
-    async fn run(&self, length: Duration) -> Result<f64> {
-        let connecting = (0..self.connections).map(|_| TcpStream::connect(self.server));
+    async fn run(&self, length: Duration) -> Result<(u64, Duration)> {
+        let servers = self.servers.iter().copied().cycle();
+        let connecting = servers
+            .take(self.connections as usize)
+            .map(TcpStream::connect);
         let connections = try_join_all(connecting).await.context("connecting")?;
         let started = Instant::now();
         let running = connections
             .into_iter()
             .map(|connection| self.repeat(connection, started + length));
-        let answered: u64 = try_join_all(running).await?.iter().sum();
-        Ok(answered as f64 / started.elapsed().as_secs_f64())
+        let answered = tokio::time::timeout(length + TIMEOUT, try_join_all(running)).await;
+        let answered = answered.context("waiting for a response")??;
+        Ok((answered.iter().sum(), started.elapsed()))
     }
 
     async fn repeat(&self, mut connection: TcpStream, end: Instant) -> Result<u64> {
@@ -49,7 +64,7 @@ impl Load {
         let mut answer = Vec::with_capacity(4096);
         let mut answered = 0;
         while Instant::now() < end {
-            connection.write_all(self.request.as_bytes()).await?;
+            connection.write_all((self.request)().as_bytes()).await?;
             read_answer(&mut connection, &mut answer).await?;
             ensure!(
                 answer.starts_with(self.expected.as_bytes()),

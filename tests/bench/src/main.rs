@@ -5,6 +5,7 @@
 
 mod cluster;
 mod compare;
+mod cpu;
 mod http_load;
 mod latencies;
 mod pgbench;
@@ -12,10 +13,14 @@ mod report;
 mod scenarios;
 mod steady_rate;
 
-use anyhow::Result;
-use clap::{Parser, ValueEnum};
+use std::panic::AssertUnwindSafe;
+use std::time::Instant;
 
-use cluster::BenchCluster;
+use anyhow::{Context, Result, anyhow, ensure};
+use clap::{Parser, ValueEnum};
+use futures::FutureExt;
+
+use cluster::{BenchCluster, Template};
 use report::Report;
 
 /// What can be measured.
@@ -28,6 +33,8 @@ enum Scenario {
     Create,
     CreateByApi,
     Budget,
+    Costly,
+    Throughput,
     Gateway,
     Tools,
     Keys,
@@ -54,15 +61,15 @@ enum Scenario {
 #[derive(Parser)]
 #[command(about = "Measures devart against bare SQL, on a private cluster with stock settings")]
 struct Arguments {
-    /// Only these (all when none is given).
+    /// Only these, in this order (all when none is given).
     scenarios: Vec<Scenario>,
     /// Length of one measurement, in seconds.
-    #[arg(long, default_value_t = 10)]
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     seconds: u32,
-    /// How many finished tasks `finished` and `projects` make, and charges `year`.
+    /// How many tasks `backlog`, `finished`, `lists` and `projects` make, and charges `year`.
     #[arg(long, default_value_t = 2_000_000, value_parser = clap::value_parser!(u32).range(1_000..))]
     rows: u32,
-    /// Compares with an earlier devart in `budget`: the URL of an empty database of it.
+    /// Compares with an earlier devart in `costly`: the URL of an empty database of it.
     #[arg(long, value_name = "URL")]
     before: Option<String>,
     /// Compares with LiteLLM in `gateway`: its program `litellm`.
@@ -73,93 +80,74 @@ struct Arguments {
 #[tokio::main]
 async fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let chosen =
-        |scenario| arguments.scenarios.is_empty() || arguments.scenarios.contains(&scenario);
-    let cluster = BenchCluster::start().await?;
-    let mut report = Report::default();
-    if chosen(Scenario::Peers) {
-        scenarios::peers::run(&cluster, arguments.seconds, &mut report).await?;
-    } else if chosen(Scenario::Drain) {
-        scenarios::peers::without_peers(&cluster, arguments.seconds, &mut report).await?;
+    let mut chosen = arguments.scenarios.clone();
+    if chosen.is_empty() {
+        chosen = Scenario::value_variants().to_vec();
+        // It is a part of `peers`.
+        chosen.retain(|scenario| *scenario != Scenario::Drain);
     }
-    if chosen(Scenario::Steps) {
-        scenarios::steps::run(&cluster, arguments.seconds, &mut report)?;
+    let template = Template::create().await?;
+    let mut failed = Vec::new();
+    for scenario in chosen {
+        let value = scenario
+            .to_possible_value()
+            .context("a scenario has no name")?;
+        let (name, started) = (value.get_name(), Instant::now());
+        let mut report = Report::default();
+        // The helpers that are shared with the tests panic when they time out.
+        let outcome = AssertUnwindSafe(run(scenario, &arguments, &template, &mut report))
+            .catch_unwind()
+            .await
+            .unwrap_or_else(|_| Err(anyhow!("the scenario panicked")));
+        println!("\n## {name} ({} s)\n", started.elapsed().as_secs());
+        report.print();
+        if let Err(error) = outcome {
+            println!("\n**Failed:** {error:#}");
+            failed.push(name.to_owned());
+        }
     }
-    if chosen(Scenario::Create) {
-        scenarios::create::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::CreateByApi) {
-        scenarios::create_by_api::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Budget) {
-        scenarios::budget::run(&cluster, arguments.seconds, &mut report)?;
-        let before = arguments.before.as_deref();
-        scenarios::costly::run(&cluster, before, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Gateway) {
-        let litellm = arguments.litellm.as_deref();
-        scenarios::gateway::run(&cluster, arguments.seconds, litellm, &mut report).await?;
-    }
-    if chosen(Scenario::Keys) {
-        scenarios::gateway::keys::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Tools) {
-        scenarios::gateway::tools::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Workflow) {
-        scenarios::workflow::run(&cluster, arguments.seconds, &mut report)?;
-    }
-    if chosen(Scenario::Pickup) {
-        scenarios::pickup::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Realtime) {
-        scenarios::realtime::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Console) {
-        scenarios::console::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::RoundTrips) {
-        scenarios::round_trips::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Sandboxes) {
-        scenarios::sandboxes::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::Webhooks) {
-        scenarios::webhooks::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::Bridge) {
-        scenarios::bridge::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Memory) {
-        scenarios::memory::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::LongTransaction) {
-        scenarios::long_transaction::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::Lists) {
-        scenarios::lists::run(&cluster, &mut report).await?;
-    }
-    if chosen(Scenario::Deferred) {
-        scenarios::deferred::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Backlog) {
-        scenarios::backlog::run(&cluster, arguments.seconds, &mut report)?;
-    }
-    if chosen(Scenario::Finished) {
-        scenarios::finished::run(&cluster, arguments.seconds, arguments.rows, &mut report).await?;
-    }
-    if chosen(Scenario::Projects) {
-        scenarios::projects::run(&cluster, arguments.rows, &mut report).await?;
-    }
-    if chosen(Scenario::Concurrency) {
-        scenarios::concurrency::run(&cluster, arguments.seconds, &mut report).await?;
-    }
-    if chosen(Scenario::Year) {
-        scenarios::year::run(&cluster, arguments.rows, &mut report)?;
-    }
-    if chosen(Scenario::Knowledge) {
-        scenarios::knowledge::run(&cluster, arguments.seconds, &mut report)?;
-    }
-    report.print();
+    ensure!(failed.is_empty(), "failed scenarios: {}", failed.join(", "));
     Ok(())
+}
+
+async fn run(
+    scenario: Scenario,
+    arguments: &Arguments,
+    template: &Template,
+    report: &mut Report,
+) -> Result<()> {
+    let cluster = &BenchCluster::start(template).await?;
+    let (seconds, rows) = (arguments.seconds, arguments.rows);
+    let (before, litellm) = (arguments.before.as_deref(), arguments.litellm.as_deref());
+    match scenario {
+        Scenario::Peers => scenarios::peers::run(cluster, seconds, report).await,
+        Scenario::Drain => scenarios::peers::without_peers(cluster, seconds, report).await,
+        Scenario::Steps => scenarios::steps::run(cluster, seconds, report),
+        Scenario::Create => scenarios::create::run(cluster, seconds, report).await,
+        Scenario::CreateByApi => scenarios::create_by_api::run(cluster, seconds, report).await,
+        Scenario::Budget => scenarios::budget::run(cluster, seconds, report),
+        Scenario::Costly => scenarios::costly::run(cluster, before, seconds, report).await,
+        Scenario::Throughput => scenarios::gateway::throughput::run(cluster, seconds, report).await,
+        Scenario::Gateway => scenarios::gateway::run(cluster, seconds, litellm, report).await,
+        Scenario::Tools => scenarios::gateway::tools::run(cluster, seconds, report).await,
+        Scenario::Keys => scenarios::gateway::keys::run(cluster, seconds, report).await,
+        Scenario::Deferred => scenarios::deferred::run(cluster, seconds, report).await,
+        Scenario::Backlog => scenarios::backlog::run(cluster, rows, report),
+        Scenario::Finished => scenarios::finished::run(cluster, seconds, rows, report).await,
+        Scenario::LongTransaction => scenarios::long_transaction::run(cluster, report).await,
+        Scenario::Lists => scenarios::lists::run(cluster, rows, report).await,
+        Scenario::Projects => scenarios::projects::run(cluster, seconds, rows, report).await,
+        Scenario::Concurrency => scenarios::concurrency::run(cluster, seconds, report).await,
+        Scenario::Pickup => scenarios::pickup::run(cluster, seconds, report).await,
+        Scenario::Realtime => scenarios::realtime::run(cluster, seconds, report).await,
+        Scenario::Console => scenarios::console::run(cluster, report).await,
+        Scenario::RoundTrips => scenarios::round_trips::run(cluster, seconds, report).await,
+        Scenario::Sandboxes => scenarios::sandboxes::run(cluster, report).await,
+        Scenario::Bridge => scenarios::bridge::run(cluster, seconds, report).await,
+        Scenario::Webhooks => scenarios::webhooks::run(cluster, report).await,
+        Scenario::Memory => scenarios::memory::run(cluster, report).await,
+        Scenario::Workflow => scenarios::workflow::run(cluster, seconds, report),
+        Scenario::Knowledge => scenarios::knowledge::run(cluster, seconds, report),
+        Scenario::Year => scenarios::year::run(cluster, rows, report),
+    }
 }

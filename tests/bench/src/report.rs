@@ -1,4 +1,4 @@
-//! The table at the end.
+//! The results of one scenario.
 
 /// What was measured, what it should be, and whether it is.
 #[derive(Default)]

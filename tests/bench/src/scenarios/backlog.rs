@@ -9,37 +9,34 @@ use crate::report::Report;
 const CLIENTS: u32 = 4;
 const SHORT: u32 = 10_000;
 
-pub fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
+pub fn run(cluster: &BenchCluster, rows: u32, report: &mut Report) -> Result<()> {
     let (agent, _) = cluster.register_agent("backlog")?;
-    let claims = |length| Run {
+    let claims = Run {
         // Completed, too: an agent at `max_tasks_in_hand` is given nothing.
         script: include_str!("../../sql/drain.sql"),
         clients: CLIENTS,
-        length,
+        // Most of the ten thousand, and no claim that finds nothing.
+        length: Length::Transactions(SHORT * 9 / 10 / CLIENTS),
         agent: &agent,
     };
 
-    // Most of the ten thousand, and no claim that finds nothing.
     cluster.fill(SHORT)?;
-    let small = claims(Length::Transactions(SHORT * 9 / 10 / CLIENTS))
-        .measure(cluster)?
-        .percentile_ms(99.0);
+    let small = claims.measure(cluster)?.percentile_ms(99.0);
 
-    cluster.fill(1_000_000)?;
-    cluster.sql(
+    let (half, future) = ((rows / 2).max(SHORT), rows / 20);
+    cluster.fill(half)?;
+    cluster.sql(&format!(
         "insert into devart.tasks (title, run_at)
-         select 'future', now() + interval '1 day' from generate_series(1, 100000)",
-    )?;
-    cluster.sql(
+         select 'future', now() + interval '1 day' from generate_series(1, {future})"
+    ))?;
+    cluster.sql(&format!(
         "insert into devart.tasks (title, required_capabilities)
-         select 'other', array['capability ' || n % 10] from generate_series(1, 1000000) n",
-    )?;
+         select 'other', array['capability ' || n % 10] from generate_series(1, {half}) n"
+    ))?;
     cluster.settle()?;
-    let large = claims(Length::Seconds(seconds))
-        .measure(cluster)?
-        .percentile_ms(99.0);
+    let large = claims.measure(cluster)?.percentile_ms(99.0);
     report.judge(
-        "claim + complete p99, 1,000,000 waiting + 100,000 future + 1,000,000 for others",
+        &format!("claim + complete p99, {half} waiting + {future} future + {half} for others"),
         format!(
             "{large:.2} ms, {:.2} times the {small:.2} ms with 10,000 waiting",
             large / small

@@ -1,5 +1,6 @@
 //! Creating tasks by API and by SQL, by the same person and over as many connections.
 
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
@@ -88,12 +89,13 @@ fn load(api: &BenchApi, claims: &Value) -> Result<Load> {
     let token = token_of(claims)?;
     let address = api.url.strip_prefix("http://").context("an http:// URL")?;
     let length = BODY.len();
+    let request = format!(
+        "POST /api/tasks HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n\
+         content-type: application/json\r\ncontent-length: {length}\r\n\r\n{BODY}"
+    );
     Ok(Load {
-        server: address.parse()?,
-        request: format!(
-            "POST /api/tasks HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n\
-             content-type: application/json\r\ncontent-length: {length}\r\n\r\n{BODY}"
-        ),
+        servers: vec![address.parse()?],
+        request: Arc::new(move || request.clone()),
         expected: "HTTP/1.1 201",
         connections: CONNECTIONS,
     })

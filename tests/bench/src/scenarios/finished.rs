@@ -12,8 +12,8 @@ use crate::pgbench::{Length, Run};
 use crate::report::Report;
 
 const CLIENTS: u32 = 4;
-/// More than any machine here can drain while it is measured.
-const WAITING: u32 = 600_000;
+/// More than any machine here can drain for each of `--seconds`.
+const WAITING: u32 = 60_000;
 /// Many and short, since the machine changes its speed.
 const PAIRS: usize = 11;
 const TURNS_PER_MEASUREMENT: u32 = 2;
@@ -51,9 +51,10 @@ pub async fn run(
 
     let overview = in_turns(&places, "select devart.overview();", seconds)?;
     judge(report, &beside_them("the console's first page"), &overview);
+    let waiting = WAITING * seconds.max(TURNS_PER_MEASUREMENT);
     for place in &places {
         place.database.sql(&format!(
-            "insert into devart.tasks (title) select 'bench' from generate_series(1, {WAITING})"
+            "insert into devart.tasks (title) select 'bench' from generate_series(1, {waiting})"
         ))?;
     }
     let drained = in_turns(&places, include_str!("../../sql/drain.sql"), seconds)?;

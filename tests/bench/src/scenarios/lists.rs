@@ -1,4 +1,4 @@
-//! Whether a list is as fast with a filter as without one, beside two million finished tasks.
+//! Whether a list is as fast with a filter as without one, beside many finished tasks.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,6 @@ use super::memory::BenchApi;
 use crate::cluster::BenchCluster;
 use crate::report::Report;
 
-const FINISHED: u32 = 2_000_000;
 /// Of each, all older than the finished ones.
 const OTHERS: u32 = 1_000;
 const ROUNDS: usize = 41;
@@ -30,8 +29,8 @@ const FILTERS: [&str; 11] = [
     "q=finished",
 ];
 
-pub async fn run(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
-    fill(cluster)?;
+pub async fn run(cluster: &BenchCluster, finished: u32, report: &mut Report) -> Result<()> {
+    fill(cluster, finished)?;
     let token = token_of(&supervisor(cluster)?)?;
     let api = BenchApi::start(cluster).await?;
     let client = http_client::local().build()?;
@@ -46,7 +45,7 @@ pub async fn run(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
     }
     let times = slowest.1.as_secs_f64() / without.as_secs_f64();
     report.judge(
-        "a list of 50 tasks with the slowest filter, beside 2,000,000 finished ones",
+        &format!("a list of 50 tasks with the slowest filter, beside {finished} finished ones"),
         format!(
             "{:.1} ms ({}), {times:.1} times the {:.1} ms without a filter",
             slowest.1.as_secs_f64() * 1000.0,
@@ -60,7 +59,7 @@ pub async fn run(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
 }
 
 /// By the table alone: triggers would take half an hour.
-fn fill(cluster: &BenchCluster) -> Result<()> {
+fn fill(cluster: &BenchCluster, finished: u32) -> Result<()> {
     cluster.fill(0)?;
     cluster.sql(&format!(
         "set session_replication_role = replica;
@@ -70,7 +69,7 @@ fn fill(cluster: &BenchCluster) -> Result<()> {
              generate_series(1, {OTHERS}) n;
          insert into devart.tasks (title, status, priority, trust)
          select 'finished ' || n, 'DONE', 'MEDIUM', 'external'
-         from generate_series(1, {FINISHED}) n"
+         from generate_series(1, {finished}) n"
     ))?;
     let take_over = "select devart_private.index_titles(100000, '-1 second')";
     let mut rounds_without = 0;

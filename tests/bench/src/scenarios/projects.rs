@@ -16,17 +16,23 @@ const READS: [(&str, &str); 2] = [
     ("cost report", "select * from devart.cost_report('{model}')"),
 ];
 
-pub async fn run(cluster: &BenchCluster, rows: u32, report: &mut Report) -> Result<()> {
-    many_projects(cluster, report).await?;
+pub async fn run(
+    cluster: &BenchCluster,
+    seconds: u32,
+    rows: u32,
+    report: &mut Report,
+) -> Result<()> {
+    many_projects(cluster, seconds, report).await?;
     large_neighbor(cluster, rows, report).await
 }
 
-async fn many_projects(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
+async fn many_projects(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
+    let each = 500 * seconds.min(5);
     let mut sides = Vec::new();
     for (name, projects) in [("many_projects", "200"), ("one_project", "1")] {
         let database = cluster.with_plain_notify(name).await?;
         let fill = include_str!("../../sql/projects.sql").replace("$PROJECTS", projects);
-        database.sql(&fill.replace("$TASKS", "60000"))?;
+        database.sql(&fill.replace("$TASKS", &(24 * each).to_string()))?;
         database.come_to_rest()?;
         // Each connection serves the agents of all projects, as those of the API do.
         let drain = include_str!("../../sql/drain.sql").replace(":agent", "md5(:n)::uuid");
@@ -37,7 +43,7 @@ async fn many_projects(cluster: &BenchCluster, report: &mut Report) -> Result<()
         let run = Run {
             script,
             clients: 2,
-            length: Length::Transactions(2_500),
+            length: Length::Transactions(each),
             agent: "none",
         };
         run.measure(database)?.steady_tps()

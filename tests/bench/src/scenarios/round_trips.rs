@@ -7,11 +7,11 @@ use super::pickup::python_agent;
 use crate::cluster::BenchCluster;
 use crate::report::Report;
 
-/// More than an agent can do in a measurement.
-const TASKS: u32 = 100_000;
+/// More than an agent can do in a second.
+const TASKS: u32 = 10_000;
 
 pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
-    cluster.fill(TASKS)?;
+    cluster.fill(TASKS * seconds)?;
     let api = BenchApi::start(cluster).await?;
     let (_, key) = cluster.register_agent("round trips")?;
     let output = python_agent("round_trip_agent.py", &api.url, &key)

@@ -8,11 +8,11 @@ use crate::pgbench::{Length, Run};
 use crate::report::Report;
 
 const CLIENTS: u32 = 16;
-/// More than any machine here completes while it is measured.
-const IN_HAND: u32 = 600_000;
+/// More than any machine here completes for each of `--seconds`.
+const IN_HAND: u32 = 120_000;
 
 pub fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
-    cluster.fill(IN_HAND)?;
+    cluster.fill(IN_HAND * seconds.min(5))?;
     cluster.sql(include_str!("../../sql/in_hand.sql"))?;
     cluster.settle()?;
     let run = |script| Run {

@@ -38,9 +38,9 @@ pub fn run(cluster: &BenchCluster, charges: u32, report: &mut Report) -> Result<
     Ok(())
 }
 
-/// Adds all charges to the sums that reports read.
+/// Adds all charges to the sums that reports read, without the usual minute's delay.
 pub fn add_up_charges(cluster: &BenchCluster) -> Result<()> {
-    let more = "select devart_private.add_up_charges(200000) > 0 or exists (
+    let more = "select devart_private.add_up_charges(200000, '0') > 0 or exists (
                     select from devart.charges c
                     where c.id > (select p.indexed_to from devart_private.ledger_progress p))";
     while cluster.sql(more)? == "t" {}

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use devart_kit::http_client;
-use futures::future::try_join_all;
 use futures::{StreamExt, TryStreamExt};
 use reqwest::{Client, Response};
 
@@ -76,23 +75,6 @@ impl Target {
         Ok(here - there)
     }
 
-    pub async fn calls_per_second(&self, clients: u32, length: Duration) -> Result<f64> {
-        let started = Instant::now();
-        let keep_calling = async |_| {
-            let mut calls = 0;
-            while started.elapsed() < length {
-                self.microseconds(CHAT, 4).await?;
-                calls += 1;
-            }
-            anyhow::Ok(calls)
-        };
-        let calls: u32 = try_join_all((0..clients).map(keep_calling))
-            .await?
-            .iter()
-            .sum();
-        Ok(f64::from(calls) / started.elapsed().as_secs_f64())
-    }
-
     /// So many streams of 4 kB requests, each of which has begun and goes on for minutes.
     pub async fn open_streams(&self, count: usize) -> Result<Vec<Response>> {
         let open = async |_| {
@@ -113,7 +95,7 @@ impl Target {
 
 /// A request of this size, in messages of 1 kB. Its first message is new, so that the gateway has
 /// to store all of them: the worst case.
-fn request(route: &str, kilobytes: usize, last_words: &str) -> String {
+pub fn request(route: &str, kilobytes: usize, last_words: &str) -> String {
     static NUMBER: AtomicU64 = AtomicU64::new(0);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
     let text = "The quick brown fox jumps over the lazy dog. ".repeat(21);

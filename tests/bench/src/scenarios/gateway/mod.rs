@@ -1,9 +1,11 @@
-//! The model gateway in front of a mock provider that replies at once, with a budget and recording
-//! on: against `reserve_charge` plus `settle_charge` by SQL, and against LiteLLM.
+//! The model gateway in front of a mock provider that replies at once, with real budgets and
+//! recording on: its latency by request size and against LiteLLM, and the memory of streams.
 
 mod client;
+mod contender;
 pub mod keys;
 mod servers;
+pub mod throughput;
 pub mod tools;
 
 use std::path::Path;
@@ -13,12 +15,11 @@ use anyhow::{Result, ensure};
 
 use super::memory::resident_megabytes;
 use crate::cluster::BenchCluster;
-use crate::pgbench::{Length, Run};
 use crate::report::Report;
 use client::{CHAT, MESSAGES, RESPONSES, Target};
 use servers::Server;
 
-const CLIENTS: u32 = 32;
+const REAL_BUDGETS: &str = include_str!("../../../sql/real_budgets.sql");
 const STREAMS: usize = 1000;
 
 const PREPARE: &str = "
@@ -37,33 +38,21 @@ pub async fn run(
 ) -> Result<()> {
     cluster.sql(PREPARE)?;
     let (_, key) = cluster.register_agent("gateway bench")?;
+    let tokens = task_tokens(cluster, 1, 1)?;
+    cluster.sql(REAL_BUDGETS)?;
     let provider = Server::mock_provider().await?;
     let gateway = Server::gateway(cluster, &provider, None).await?;
     let length = Duration::from_secs(seconds.into());
     let (direct, through) = (Target::new(&provider, "")?, Target::new(&gateway, &key)?);
-    let by_sql = |clients| Run {
-        script: include_str!("../../../sql/hold_one_service.sql"),
-        clients,
-        length: Length::Seconds(seconds),
-        agent: "nobody",
-    };
-
-    let sql_ms = by_sql(1).measure(cluster)?.percentile_ms(50.0);
-    report.note(
-        "`reserve_charge` + `settle_charge`, 1 client",
-        format!("p50 {sql_ms:.2} ms"),
-    );
     let added = async |target: &Target, route, kilobytes| {
         target.added_ms(&direct, route, kilobytes, length).await
     };
     let small = added(&through, CHAT, 4).await?;
-    report.judge(
+    report.note(
         "gateway: added latency, 4 kB chat request",
-        format!("p50 {small:.2} ms, {:.2} times SQL", small / sql_ms),
-        "at most 1.5 times SQL",
-        small <= 1.5 * sql_ms,
+        format!("p50 {small:.2} ms"),
     );
-    let of_task = Target::new(&gateway, &task_token(cluster)?)?;
+    let of_task = Target::new(&gateway, &tokens[0])?;
     let for_task = added(&of_task, CHAT, 4).await?;
     report.note(
         "gateway: the same with a task token",
@@ -83,43 +72,12 @@ pub async fn run(
         large <= 10.0 * medium,
     );
 
-    let sql_tps = by_sql(CLIENTS).measure(cluster)?.tps;
-    let calls = through.calls_per_second(CLIENTS, length).await?;
-    report.judge(
-        "gateway: calls per second, 32 clients",
-        format!(
-            "{calls:.0}/s, {:.2} of {sql_tps:.0}/s by pgbench",
-            calls / sql_tps
-        ),
-        "at least 0.5 of pgbench",
-        calls >= 0.5 * sql_tps,
-    );
-
     match litellm {
         None => report.note(
             "gateway against LiteLLM",
             "not measured: give --litellm".to_owned(),
         ),
-        Some(program) => {
-            let litellm = Server::litellm(program, &provider).await?;
-            let theirs = Target::new(&litellm, servers::LITELLM_KEY)?;
-            for route in [CHAT, RESPONSES, MESSAGES] {
-                let (ours, theirs) = (
-                    added(&through, route, 4).await?,
-                    added(&theirs, route, 4).await?,
-                );
-                let what =
-                    format!("gateway against LiteLLM without budgets: added latency, `{route}`");
-                let measured = format!(
-                    "{ours:.2} ms against {theirs:.2} ms, {:.2} times",
-                    ours / theirs
-                );
-                match route {
-                    MESSAGES => report.note(&what, measured),
-                    _ => report.judge(&what, measured, "at most a fifth", 5.0 * ours <= theirs),
-                }
-            }
-        }
+        Some(program) => against_litellm(program, &provider, &through, length, report).await?,
     }
 
     let streams = through.open_streams(STREAMS).await?;
@@ -131,18 +89,62 @@ pub async fn run(
         megabytes < 150.0,
     );
     drop(streams);
-    let broken = cluster.sql("select count(*) from devart_private.audit_budgets()")?;
-    ensure!(broken == "0", "the audit found {broken} rows");
+    audit(cluster)
+}
+
+/// `LITELLM_RUST_FIRST` speeds some routes up and slows others down, so the better setting counts.
+async fn against_litellm(
+    program: &Path,
+    provider: &Server,
+    gateway: &Target,
+    length: Duration,
+    report: &mut Report,
+) -> Result<()> {
+    let (off, on) = tokio::try_join!(
+        Server::litellm(program, provider, false),
+        Server::litellm(program, provider, true),
+    )?;
+    let direct = Target::new(provider, "")?;
+    let default = Target::new(&off, servers::LITELLM_KEY)?;
+    let rust_first = Target::new(&on, servers::LITELLM_KEY)?;
+    for route in [CHAT, RESPONSES, MESSAGES] {
+        let ours = gateway.added_ms(&direct, route, 4, length).await?;
+        let without = default.added_ms(&direct, route, 4, length).await?;
+        let with = rust_first.added_ms(&direct, route, 4, length).await?;
+        let theirs = without.min(with);
+        let what = format!("gateway against LiteLLM without budgets: added latency, `{route}`");
+        let measured = format!(
+            "{ours:.2} ms against {theirs:.2} ms, {:.2} times (LiteLLM: {with:.2} ms with \
+             `LITELLM_RUST_FIRST`, {without:.2} ms without)",
+            ours / theirs
+        );
+        match route {
+            MESSAGES => report.note(&what, measured),
+            _ => report.judge(&what, measured, "at most a fifth", 5.0 * ours <= theirs),
+        }
+    }
     Ok(())
 }
 
-/// The token of a new task that is in progress.
-fn task_token(cluster: &BenchCluster) -> Result<String> {
-    let (agent, _) = cluster.register_agent("gateway bench with a task")?;
-    let task = cluster.sql("select id from devart.create_task('gateway bench')")?;
-    cluster.sql(&format!(
-        "select devart.gateway_token(s.task_id, s.lease_token)
-         from devart.start_task('{task}', '{agent}') s,
-             devart.extend_lease(s.task_id, s.lease_token, 3600)"
-    ))
+/// Fails unless the ledger balances and every kind of budget was charged.
+fn audit(cluster: &BenchCluster) -> Result<()> {
+    let broken = cluster.sql("select count(*) from devart_private.audit_budgets()")?;
+    ensure!(broken == "0", "the audit found {broken} rows");
+    let unused =
+        cluster.sql("select scope from devart.budgets group by scope having sum(spent_usd) = 0")?;
+    ensure!(
+        unused.is_empty(),
+        "these budgets were not charged: {unused}"
+    );
+    Ok(())
+}
+
+/// The tokens of new tasks that new agents have in progress.
+fn task_tokens(cluster: &BenchCluster, agents: usize, tasks_each: usize) -> Result<Vec<String>> {
+    let start = include_str!("../../../sql/task_tokens.sql")
+        .replace("$AGENTS", &agents.to_string())
+        .replace("$TASKS", &tasks_each.to_string());
+    let tokens: Vec<String> = cluster.sql(&start)?.lines().map(str::to_owned).collect();
+    ensure!(tokens.len() == agents * tasks_each, "not all tasks started");
+    Ok(tokens)
 }

@@ -1,5 +1,6 @@
 //! The mock provider, the gateway and LiteLLM, each as a process on the loopback interface.
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -17,6 +18,7 @@ pub const LITELLM_KEY: &str = "sk-a-key-of-the-benchmark-that-is-long-enough";
 /// A running server; dropping it ends it.
 pub struct Server {
     pub child: Child,
+    pub address: SocketAddr,
     pub url: String,
 }
 
@@ -43,8 +45,8 @@ impl Server {
         Self::start(command, port, "/readyz").await
     }
 
-    /// With its Rust front, and without a database: it enforces no budget and records nothing.
-    pub async fn litellm(program: &Path, provider: &Self) -> Result<Self> {
+    /// Without a database: it enforces no budget and records nothing.
+    pub async fn litellm(program: &Path, provider: &Self, rust_first: bool) -> Result<Self> {
         let model = |name: &str, model: &str, base: String| {
             let parameters = json!({"model": model, "api_base": base, "api_key": "none"});
             json!({"model_name": name, "litellm_params": parameters})
@@ -72,7 +74,7 @@ impl Server {
             .arg(&file)
             .env_clear()
             .env("PATH", "/usr/bin:/bin")
-            .env("LITELLM_RUST_FIRST", "true")
+            .envs(rust_first.then_some(("LITELLM_RUST_FIRST", "true")))
             .env("LITELLM_OFFLINE_MODE", "true")
             .env("LITELLM_LOCAL_MODEL_COST_MAP", "true");
         let server = Self::start(command, port, "/health/liveliness").await;
@@ -85,6 +87,7 @@ impl Server {
         let child = command.stdout(Stdio::null()).spawn();
         let mut server = Self {
             child: child.with_context(|| format!("starting {name}"))?,
+            address: SocketAddr::from(([127, 0, 0, 1], port)),
             url: format!("http://127.0.0.1:{port}"),
         };
         let client = http_client::local().build()?;
