@@ -2,6 +2,7 @@
 
 mod approvals;
 mod cli;
+mod creation;
 mod gateway;
 mod github;
 mod http;

@@ -23,7 +23,41 @@ begin
 end
 $$;
 
--- Errors: 22023, 23505 the name is taken, 42501.
+-- Drops the indexes that keep "on conflict (name)" working until there is a second project.
+--
+-- That needs exclusive locks on three tables, which other transactions use in any order. To avoid a
+-- deadlock, an attempt waits only for its first lock. If another table is in use, it releases its
+-- locks, and the next attempt starts with that table. Errors: 55000 the tables stayed in use.
+create or replace function devart_private.drop_single_project_indexes()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '250ms' as $$
+declare
+    v_table text := 'agents';
+    v_until timestamptz := clock_timestamp() + least(
+        interval '1 minute', nullif(current_setting('statement_timeout')::interval, '0') / 2);
+begin
+    while to_regclass('devart.agents_single_project_idx') is not null loop
+        begin
+            execute format('lock table devart.%I', v_table);
+            foreach v_table in array array['agents', 'schedules', 'workflows'] loop
+                execute format('lock table devart.%I nowait', v_table);
+            end loop;
+            drop index if exists devart.agents_single_project_idx,
+                devart.schedules_single_project_idx, devart.workflows_single_project_idx;
+        exception when lock_not_available or deadlock_detected then
+            if clock_timestamp() > v_until then
+                perform devart_private.refuse_argument('name', format(
+                    'Creating the second project needs a brief lock on devart.%s, which is in use. '
+                    'Try again when any backup or long transaction has finished.', v_table),
+                    '55000');
+            end if;
+            perform pg_sleep(random() / 5);
+        end;
+    end loop;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 a table stayed in use.
 create or replace function devart.create_project(name text)
 returns devart.projects language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -42,11 +76,7 @@ begin
         perform devart_private.refuse_argument(
             'name', format('A project named "%s" already exists.', create_project.name), '23505');
     end if;
-    -- Until there is a second project, these keep "on conflict (name)" working.
-    if to_regclass('devart.agents_single_project_idx') is not null then
-        drop index if exists devart.agents_single_project_idx, devart.schedules_single_project_idx,
-            devart.workflows_single_project_idx;
-    end if;
+    perform devart_private.drop_single_project_indexes();
     return v_project;
 end
 $$;
