@@ -266,7 +266,7 @@ async fn once_the_lease_is_gone_it_opens_nothing_by_any_door() -> Result<()> {
         let api = Api::start_with(
             &work.db.authenticator_url(),
             // Else it would hand expired leases out again, which is another end.
-            &[("API_MAINTAIN_INTERVAL_MS", "600000")],
+            &[("API_MAINTAIN_INTERVAL_MS", "0")],
         )
         .await?;
         let client = work.client(&api).await?;

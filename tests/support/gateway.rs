@@ -48,6 +48,8 @@ impl Gateway {
             .env("GATEWAY_PROVIDER_MOCK_URL", provider_url)
             .env("GATEWAY_PROVIDER_MOCK_KEY", PROVIDER_KEY)
             .env("DATABASE_MAX_CONNECTIONS", "4")
+            // Some tests queue 64 clients for these connections, on a machine that may stall.
+            .env("DATABASE_ACQUIRE_TIMEOUT_MS", "60000")
             .env("RUST_LOG", "info,devart_gateway=debug")
             .envs(variables.iter().copied())
             .stdout(process_log::keep(port)?)

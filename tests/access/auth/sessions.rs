@@ -226,7 +226,7 @@ async fn what_is_over_is_forgotten_and_a_session_that_nobody_uses_ends() -> Resu
     account(&db, EMAIL, "viewer").await?;
     let api = Api::start_with(
         &db.authenticator_url(),
-        &[("API_MAINTAIN_INTERVAL_MS", "600000")],
+        &[("API_MAINTAIN_INTERVAL_MS", "0")],
     )
     .await?;
     let idle = log_in(&api, EMAIL).await?;

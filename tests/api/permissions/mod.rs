@@ -87,7 +87,7 @@ async fn each_caller_of_the_api_may_what_the_table_says_and_is_told_no_secret() 
     let db = Database::create().await?;
     let api = Api::start_with(
         &db.authenticator_url(),
-        &[("API_MAINTAIN_INTERVAL_MS", "600000")],
+        &[("API_MAINTAIN_INTERVAL_MS", "0")],
     )
     .await?;
     // Whoever asks GitHub for something needs a bridge that takes the message.

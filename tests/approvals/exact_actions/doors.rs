@@ -57,7 +57,7 @@ impl House {
         let work = Work::of(db).await?;
         sqlx::raw_sql(SEND).execute(&work.db.owner).await?;
         // Nothing happens here by time.
-        let settings = [("API_MAINTAIN_INTERVAL_MS", "600000")];
+        let settings = [("API_MAINTAIN_INTERVAL_MS", "0")];
         let api = Api::start_with(&work.db.authenticator_url(), &settings).await?;
         Ok(Self { work, api })
     }

@@ -34,7 +34,7 @@ impl World {
     async fn start() -> Result<Self> {
         let db = Database::create().await?;
         db.set("lease_seconds", json!(3600)).await?;
-        let settings = [("API_MAINTAIN_INTERVAL_MS", "600000")];
+        let settings = [("API_MAINTAIN_INTERVAL_MS", "0")];
         let api = Api::start_with(&db.authenticator_url(), &settings).await?;
         let a = Project::create(&db, "team").await?;
         let agent = a.agent(&db, "own", &[]).await?;
