@@ -73,6 +73,30 @@ impl Peers {
         Ok(database)
     }
 
+    /// Compiles the TypeScript SDK for its worker.
+    pub fn build_typescript_sdk(&self) -> Result<()> {
+        let sdk = self.layout.repo.join("agents/sdk-ts");
+        let npm = |arguments: &[&str]| {
+            run(node::command(&self.layout, "npm")
+                .args(arguments)
+                .current_dir(&sdk))
+        };
+        if !sdk.join("node_modules").exists() {
+            npm(&["ci"])?;
+        }
+        npm(&["run", "build", "--", "--noCheck"])?;
+        Ok(())
+    }
+
+    /// Runs a script of the benchmark in the folder that has graphile-worker.
+    pub fn node(&self, script: &str) -> Command {
+        let mut command = node::command(&self.layout, "node");
+        command
+            .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(script))
+            .current_dir(&self.dir);
+        command
+    }
+
     /// The Python that has pgmq and DBOS.
     pub fn python(&self) -> Command {
         Command::new(self.dir.join("bin/python"))

@@ -29,7 +29,8 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     let mut table = Table::default();
     pickups(&contenders, seconds, &mut table).await?;
     throughput::measure(&contenders, seconds, &mut table)?;
-    sdk::measure(cluster, &peers, seconds, &mut table).await?;
+    let [_, graphile, ..] = &contenders;
+    sdk::measure(cluster, &peers, graphile, seconds, &mut table).await?;
     report.append(table.markdown());
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! One Python process that runs 32 empty tasks at a time: devart's SDK through the API, and DBOS.
+//! One worker process with an empty handler: each SDK through the API, DBOS and graphile-worker.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::Result;
 use devart_common::run_as::run;
 
-use super::contenders::{DBOS, DEVART};
+use super::contenders::{Contender, DBOS, DEVART, GRAPHILE};
 use super::install::Peers;
 use super::table::{Measure, Table};
 use super::{ROUNDS, in_turn};
@@ -15,31 +15,97 @@ use crate::scenarios::memory::BenchApi;
 use crate::scenarios::pickup::python_agent;
 use crate::steady_rate::steady_rate;
 
+#[derive(Clone, Copy)]
+enum Worker {
+    Dbos,
+    Python,
+    TypeScript,
+    /// Its line, and the name of its settings in `graphile_worker.mjs`.
+    Graphile(Measure, &'static str),
+}
+
+/// Each worker with its tasks for each of `seconds`, so that all turns take a similar time.
+const WORKERS: [(Worker, u32); 6] = [
+    (Worker::Dbos, 120),
+    (Worker::Python, 600),
+    (Worker::Graphile(Measure::NodeDefaults, "defaults"), 400),
+    (Worker::TypeScript, 1500),
+    (Worker::Graphile(Measure::NodeEqual, "concurrent"), 800),
+    (Worker::Graphile(Measure::NodeTuned, "batching"), 4000),
+];
+
 pub async fn measure(
     cluster: &BenchCluster,
     peers: &Peers,
+    graphile: &Contender,
     seconds: u32,
     table: &mut Table,
 ) -> Result<()> {
-    let tasks = 200 + 60 * seconds;
+    peers.build_typescript_sdk()?;
     let dbos = peers.dbos(cluster)?;
     let api = BenchApi::start(cluster).await?;
     let (_, key) = cluster.register_agent("peers by sdk")?;
     for round in 0..ROUNDS {
-        for &name in in_turn(&[DBOS, DEVART], round) {
-            let mut worker = if name == DBOS {
-                fill_dbos(&dbos, tasks)?;
-                dbos_worker(peers, &dbos)
-            } else {
-                cluster.fill(tasks)?;
-                python_agent("prefetch_agent.py", &api.url, &key)
-            };
-            let printed = run(worker.arg(tasks.to_string()))?;
-            let started_us = printed.split_whitespace().map(str::parse);
-            let rate = steady_rate(started_us.collect::<Result<Vec<u64>, _>>()?)?;
-            table.add(Measure::Sdk, name, rate);
+        for &(worker, per_second) in in_turn(&WORKERS, round) {
+            let tasks = 200 + per_second * seconds;
+            match worker {
+                Worker::Dbos => {
+                    fill_dbos(&dbos, tasks)?;
+                    table.add(
+                        Measure::Python,
+                        DBOS,
+                        rate(dbos_worker(peers, &dbos), tasks)?,
+                    );
+                }
+                Worker::Python => {
+                    cluster.fill(tasks)?;
+                    let agent = python_agent("prefetch_agent.py", &api.url, &key);
+                    table.add(Measure::Python, DEVART, rate(agent, tasks)?);
+                }
+                Worker::TypeScript => {
+                    cluster.fill(tasks)?;
+                    let mut agent = peers.node("typescript_agent.mjs");
+                    agent
+                        .env("DEVART_API_URL", &api.url)
+                        .env("DEVART_API_KEY", &key);
+                    let figure = rate(agent, tasks)?;
+                    for line in [
+                        Measure::NodeDefaults,
+                        Measure::NodeEqual,
+                        Measure::NodeTuned,
+                    ] {
+                        table.add(line, DEVART, figure);
+                    }
+                }
+                Worker::Graphile(line, settings) => {
+                    fill_graphile(graphile, tasks)?;
+                    let mut runner = peers.node("graphile_worker.mjs");
+                    runner
+                        .arg(settings)
+                        .env("DATABASE_URL", graphile.database.url());
+                    table.add(line, GRAPHILE, rate(runner, tasks)?);
+                }
+            }
         }
     }
+    Ok(())
+}
+
+/// Runs a worker that prints when each of its tasks started.
+fn rate(mut worker: Command, tasks: u32) -> Result<f64> {
+    let printed = run(worker.arg(tasks.to_string()))?;
+    let started_us = printed.split_whitespace().map(str::parse);
+    steady_rate(started_us.collect::<Result<Vec<u64>, _>>()?)
+}
+
+fn fill_graphile(graphile: &Contender, tasks: u32) -> Result<()> {
+    graphile.empty()?;
+    graphile.database.sql(&format!(
+        "select count(*)
+         from public.bulk, graphile_worker.add_jobs(array_fill(bulk.jobs[1], array[{tasks}]))"
+    ))?;
+    graphile.vacuum()?;
+    graphile.database.sql("checkpoint")?;
     Ok(())
 }
 
