@@ -3,18 +3,16 @@
 -- agent that lists them lets the tasks of its crashed predecessor expire instead of keeping them
 -- alive for ever.
 with listed as (
-    select case when $2 ? 'lease_tokens'
-        then array(
-            select devart_private.seal_lease_token(token::uuid)
-            from jsonb_array_elements_text($2 -> 'lease_tokens') token)
-        end as tokens
+    select devart_private.seal_lease_token(token::uuid) as token
+    from jsonb_array_elements_text($2 -> 'lease_tokens') token
 ),
 -- By id, as a batch that the agent completes meanwhile locks them.
 held as (
     select t.id
-    from devart.tasks t, listed l
+    from devart.tasks t
     where t.agent_id = $1 and t.status = 'IN_PROGRESS'
-      and (l.tokens is null or t.lease_token = any (l.tokens))
+      -- A subquery is hashed, whereas an array would be searched for each task.
+      and (($2 ? 'lease_tokens') is not true or t.lease_token in (select l.token from listed l))
     order by t.id
     for no key update of t
 ),
