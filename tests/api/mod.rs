@@ -4,6 +4,7 @@ mod behaviour;
 mod broker_logins;
 mod budgets;
 mod caller_cleanup;
+mod completions;
 mod concurrency_keys;
 mod connections;
 mod constraints;

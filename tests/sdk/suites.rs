@@ -34,6 +34,8 @@ suites! {
         "sdk" ["tests/test_access.py", "tests/test_claim.py", "tests/test_create.py", "tests/test_report.py"]
     the_sdk_works_until_it_is_told_to_stop:
         "sdk" ["tests/test_handler.py", "tests/test_run.py"]
+    the_sdk_completes_tasks_in_batches:
+        "sdk" ["tests/test_batches.py"]
     the_sdk_stops_at_signals:
         "sdk" ["tests/test_signals.py"]
     the_sdk_keeps_leases_by_heartbeats:

@@ -61,7 +61,7 @@ async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
     let mut tests = node()?;
     tests
         .args(["--test", "test/sdk.test.mjs", "test/workflow.test.mjs"])
-        .arg("test/tools.test.mjs")
+        .args(["test/tools.test.mjs", "test/batches.test.mjs"])
         .env("DEVART_API_URL", &api.url)
         .env("DEVART_ADMIN_TOKEN", admin)
         .env("DEVART_TOKEN", supervisor)

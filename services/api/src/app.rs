@@ -188,6 +188,7 @@ mod tests {
             ("/api/tasks/{id}/trust", "post"),
             ("/api/tasks/{id}/outside", "get"),
             ("/api/tasks/claim", "post"),
+            ("/api/tasks/complete", "post"),
             ("/api/tasks/{id}/start", "post"),
             ("/api/tasks/{id}/status", "put"),
             ("/api/tasks/{id}/report-failure", "post"),

@@ -494,6 +494,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "claim_outbox",
         "complete_step_json_as",
         "complete_task_as",
+        "complete_tasks_as",
         "confirm_device_login",
         "create_task_as",
         "dispatch_task_as",

@@ -369,6 +369,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "--++-------",
     ),
     ("POST", "/api/tasks/claim", "{}", "----++-----"),
+    // Another agent is refused item by item: tests/api/completions.rs.
+    (
+        "POST",
+        "/api/tasks/complete",
+        r#"{"items": [{"task_id": "{own}", "lease_token": "{token}"}]}"#,
+        "----++-----",
+    ),
     ("POST", "/api/tasks/{task}/start", "{}", "----++-----"),
     (
         "PUT",

@@ -113,6 +113,10 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
     let id_of = |kind: &str, number: usize| things.one(kind, number)["id"].clone();
     match name {
         "depends_on" | "task_ids" => json!([id_of("task", number)]),
+        "items" if path == "/api/tasks/complete" => {
+            let task = things.one("leased task", number);
+            json!([{"task_id": task["id"], "lease_token": task["lease_token"], "result": {}}])
+        }
         "eligible_people" => json!([id_of("person", number)]),
         // Another one than that of the path.
         "substitute_service_id" => id_of("service", number + 5),

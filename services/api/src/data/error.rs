@@ -35,8 +35,17 @@ impl From<sqlx::Error> for ApiError {
 
 fn from_database(error: &dyn DatabaseError) -> ApiError {
     let code = error.code().unwrap_or_default();
-    health::note_refusal(&code);
-    let answer = translate(&code, error.message(), &Subject::of(error));
+    report(&code, error.message(), &Subject::of(error))
+}
+
+/// The same for an error that a function caught and returned.
+pub(super) fn from_caught(code: &str, message: &str, detail: &str) -> ApiError {
+    report(code, message, &Subject::new(None, Some(detail)))
+}
+
+fn report(code: &str, error: &str, subject: &Subject) -> ApiError {
+    health::note_refusal(code);
+    let answer = translate(code, error, subject);
     match answer.status() {
         StatusCode::INTERNAL_SERVER_ERROR => {
             tracing::error!(sqlstate = %code, %error, "the database returned {code}: {error}");
@@ -176,12 +185,16 @@ impl Subject {
         let Some(error) = error.try_downcast_ref::<PgDatabaseError>() else {
             return Self::default();
         };
+        Self::new(named_column(error), error.detail())
+    }
+
+    fn new(column: Option<String>, detail: Option<&str>) -> Self {
         Self {
-            column: named_column(error),
-            argument: error.detail().and_then(named_argument),
-            stop: error.detail().and_then(stop_code),
-            action: error.detail().and_then(action_to_approve),
-            refusal: error.detail().and_then(refused_money),
+            column,
+            argument: detail.and_then(named_argument),
+            stop: detail.and_then(stop_code),
+            action: detail.and_then(action_to_approve),
+            refusal: detail.and_then(refused_money),
         }
     }
 }

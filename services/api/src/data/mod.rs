@@ -11,6 +11,7 @@ pub mod boards;
 pub mod broker;
 pub mod budgets;
 pub mod claims;
+pub mod completions;
 pub mod cost_report;
 pub mod deployments;
 mod error;

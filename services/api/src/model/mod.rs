@@ -12,6 +12,7 @@ pub mod board;
 pub mod broker;
 pub mod budget;
 pub mod claim;
+pub mod completion;
 pub mod cost_report;
 pub mod delivery;
 pub mod deployment;

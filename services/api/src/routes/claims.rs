@@ -23,6 +23,7 @@ use crate::model::claim::{
     ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, StatusChange,
     TaskRefusal, TaskRelease, TaskStanding,
 };
+use crate::model::completion::{CompletionOutcomes, TaskCompletions};
 use crate::openapi::Problems;
 use crate::state::AppState;
 
@@ -31,6 +32,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(claim))
         .routes(routes!(start))
         .routes(routes!(set_status))
+        .routes(routes!(complete_tasks))
         .routes(routes!(report_failure))
         .routes(routes!(extend_lease))
         .routes(routes!(release))
@@ -243,6 +245,22 @@ async fn repeated_completion(
         caller: &session.caller,
     };
     Ok(data::claims::repeated_completion(db, id).await?)
+}
+
+/// Complete several tasks
+///
+/// Marks up to 100 tasks DONE in one transaction. An item that fails gets the problem that
+/// `PUT /api/tasks/{id}/status` would return, and does not affect the others. An item that would
+/// have to wait for a lock gets a problem with status 503; send it to that route, which waits. The
+/// request is safe to repeat. Task tokens cannot use it.
+#[utoipa::path(
+    post, path = "/api/tasks/complete", tag = "agent work", request_body = TaskCompletions,
+    responses((status = 200, body = CompletionOutcomes), Problems),
+)]
+async fn complete_tasks(change: Change<TaskCompletions>) -> ApiResult<Response> {
+    change
+        .call(async |db, body| Reply::ok(&data::completions::complete(db, &body.items).await?))
+        .await
 }
 
 /// Report a failed attempt
