@@ -1,4 +1,5 @@
--- The project $NAME with $TASKS finished tasks and a charge for each. Triggers would take too long.
+-- The project $NAME with $TASKS finished tasks and a charge for each of the first 200,000.
+-- Triggers would take too long.
 select from devart.create_project('$NAME');
 set devart.project = '$NAME';
 insert into devart.service_registry (name) values ('$NAME');
@@ -11,4 +12,5 @@ with finished as (
 )
 insert into devart.charges (project_id, service_id, window_id, task_id, attempt, amount_usd, kind)
 select t.project_id, s.id, s.window_id, t.id, 1, 0.01, 'settle'
-from finished t join devart.service_registry s on s.name = '$NAME';
+from (select * from finished limit 200000) t
+join devart.service_registry s on s.name = '$NAME';
