@@ -25,7 +25,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         "0011 function_search_path_mutable",
         "devart_private.outbox_key_lock devart_private.outbox_key_turn devart_private.price_json
-         devart_private.webhook_subscribers
+         devart_private.webhook_subscribers devart_private.applicable_budgets devart_private.token_opens
          devart_private.serves devart.default_project devart_private.stops_in devart_private.lane_key",
         "becomes part of the statements that call it, whose functions have pinned theirs",
     ),

@@ -6,7 +6,7 @@ use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use super::payer::Payer;
 use super::usd;
 use crate::error::Error;
-use crate::pg::spi::{Row, Session, statement};
+use crate::pg::spi::{Session, statement};
 use crate::row_reader::RowReader;
 
 statement!(
@@ -31,7 +31,9 @@ pub fn chain(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Vec<C
             payer.task_id.into(),
         ];
         let rows = statement.rows(session, &arguments);
-        rows.iter().map(|row| read(&row)).collect()
+        rows.iter()
+            .map(|row| read(&mut RowReader::of(&row)))
+            .collect()
     });
     if candidates
         .first()
@@ -44,15 +46,14 @@ pub fn chain(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Vec<C
 }
 
 /// In the order of candidates.sql.
-fn read(row: &Row) -> Candidate {
-    let mut columns = RowReader::of(row);
+pub fn read(columns: &mut RowReader) -> Candidate {
     Candidate {
         id: columns.required(),
         status: columns.label(),
-        spent: usd::required(&mut columns),
-        held: usd::required(&mut columns),
-        limit: usd::optional(&mut columns),
-        next_alert: usd::optional(&mut columns),
+        spent: usd::required(columns),
+        held: usd::required(columns),
+        limit: usd::optional(columns),
+        next_alert: usd::optional(columns),
         window_ended: columns.required(),
         costs: columns.required(),
         deferred_until: columns.optional::<TimestampWithTimeZone>().map(i64::from),

@@ -1,5 +1,7 @@
 //! A hold: money that is set aside, until it is settled, released or expires.
 
+use std::collections::BTreeMap;
+
 use devart_core::price::{Prices, Usage};
 use devart_core::settlement::Held;
 use devart_core::status::HoldStatus;
@@ -16,7 +18,22 @@ use crate::pg::spi::{Row, Session, statement};
 use crate::row_reader::RowReader;
 use crate::stops::Work;
 
-statement!(LOCK, include_str!("lock_hold.sql"), [UUIDOID]);
+statement!(
+    LOCK,
+    concat!(
+        include_str!("read_holds.sql"),
+        "where h.id = $1 for no key update"
+    ),
+    [UUIDOID]
+);
+statement!(
+    LOCK_ALL,
+    concat!(
+        include_str!("read_holds.sql"),
+        "where h.id = any ($1) order by h.id for no key update"
+    ),
+    [UUIDARRAYOID]
+);
 statement!(
     PAYER,
     "select h.task_id, h.agent_id, h.attempt, h.project_id, h.key_id, h.service_id
@@ -80,9 +97,21 @@ impl Hold {
     pub fn lock_unchecked(session: &Session, hold_id: Uuid) -> Result<Self, Error> {
         let hold = LOCK.with(|statement| {
             let rows = statement.rows(session, &[hold_id.into()]);
-            rows.first().map(|row| Hold::read(hold_id, &row))
+            rows.first().map(|row| Hold::read(&row))
         });
         hold.ok_or_else(|| unknown(hold_id))
+    }
+
+    /// Locks holds in id order, and returns them in the order of `ids`.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`], also for an id that is repeated.
+    pub fn lock_all(session: &Session, ids: &[Uuid]) -> Result<Vec<Self>, Error> {
+        let rows = LOCK_ALL.with(|statement| statement.rows(session, &[ids.to_vec().into()]));
+        let holds = rows.iter().map(|row| Hold::read(&row));
+        let mut holds: BTreeMap<Uuid, Hold> = holds.map(|hold| (hold.id, hold)).collect();
+        let take = |id: &Uuid| holds.remove(id).ok_or_else(|| unknown(*id));
+        ids.iter().map(take).collect()
     }
 
     /// Whether the caller may lock the hold, which stays free: the agent that made it, `None` for
@@ -109,11 +138,11 @@ impl Hold {
         ))
     }
 
-    /// In the order of lock_hold.sql.
-    fn read(id: Uuid, row: &Row) -> Self {
+    /// In the order of read_holds.sql.
+    fn read(row: &Row) -> Self {
         let mut columns = RowReader::of(row);
         Hold {
-            id,
+            id: columns.required(),
             service_id: columns.required(),
             window_id: columns.required(),
             budget_ids: columns.required(),

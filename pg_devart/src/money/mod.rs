@@ -4,6 +4,7 @@
 //! callers see. Lock order: ARCHITECTURE.md.
 
 mod answer;
+mod batch;
 mod budgets;
 mod candidate;
 mod charge;

@@ -2,7 +2,7 @@
 
 use devart_core::cost::Cost;
 use devart_core::output_cap::Demand;
-use devart_core::price::Prices;
+use devart_core::price::{Prices, Usage};
 use pgrx::JsonB;
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -148,6 +148,25 @@ impl Call<'_> {
     }
 }
 
+/// Settles a locked hold from the units of `usage` that have a price.
+///
+/// # Errors
+/// Those of [`settle::settle_once`].
+pub fn settle_usage(session: &Session, hold: &Hold, usage: &Usage) -> Result<Value, Error> {
+    let prices = hold.prices.clone().unwrap_or_default();
+    let (billable, unpriced) = prices.billable(usage);
+    let cost = Cost::of_usage(billable);
+    // An operator may have settled it meanwhile; that stands.
+    let mut answer = match hold.settlement.as_ref().and_then(|it| it.get("answer")) {
+        Some(answer) => answer.clone(),
+        None => settle::settle_once(session, hold, &cost)?,
+    };
+    if !unpriced.is_empty() {
+        answer["unpriced"] = unpriced.into();
+    }
+    Ok(answer)
+}
+
 fn count<T: TryFrom<i64>>(name: &'static str, value: Option<i64>) -> Result<T, Error> {
     T::try_from(given(name, value)?).map_err(|_| Error::invalid(name, "must be 0 or more"))
 }
@@ -208,18 +227,7 @@ mod devart_private {
         let usage = cost::usage_of(&usage)?;
         Ok(spi::connect(|session| {
             let hold = Hold::lock_unchecked(session, hold_id)?;
-            let prices = hold.prices.clone().unwrap_or_default();
-            let (billable, unpriced) = prices.billable(&usage);
-            let cost = Cost::of_usage(billable);
-            // An operator may have settled it meanwhile; that stands.
-            let mut answer = match hold.settlement.as_ref().and_then(|it| it.get("answer")) {
-                Some(answer) => answer.clone(),
-                None => settle::settle_once(session, &hold, &cost)?,
-            };
-            if !unpriced.is_empty() {
-                answer["unpriced"] = unpriced.into();
-            }
-            Ok::<_, Error>(JsonB(answer))
+            settle_usage(session, &hold, &usage).map(JsonB)
         })?)
     }
 }

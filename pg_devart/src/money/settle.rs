@@ -205,7 +205,7 @@ fn settle(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
     let changed = settling.change_windows();
     settling.record(cost);
     let standing = settling.follow_up(changed);
-    let answer = settling.answer(&standing);
+    let answer = standing.answer(&settlement);
     settling.close(json!({"cost": cost.to_json(), "answer": answer}));
     Ok(answer)
 }
@@ -218,9 +218,9 @@ struct Settling<'a> {
 }
 
 /// How the service stands after the settlement.
-struct Standing {
-    suspended: bool,
-    room: Option<Decimal>,
+pub struct Standing {
+    pub suspended: bool,
+    pub room: Option<Decimal>,
 }
 
 impl Standing {
@@ -230,6 +230,18 @@ impl Standing {
             suspended: columns.required(),
             room: usd::optional(columns),
         }
+    }
+
+    /// What `settle_charge` answers.
+    pub fn answer(&self, settlement: &Settlement) -> Value {
+        json!({
+            "charged_usd": answer::usd(Some(settlement.cost)),
+            "overage_usd": answer::usd(Some(settlement.overage)),
+            "late": settlement.is_late(),
+            "presumed": settlement.replaces_presumed(),
+            "suspended": self.suspended,
+            "remaining_usd": self.remaining(),
+        })
     }
 
     /// What is left, as callers are told.
@@ -402,26 +414,20 @@ impl Settling<'_> {
         })
     }
 
-    fn answer(&self, standing: &Standing) -> Value {
-        json!({
-            "charged_usd": answer::usd(Some(self.settlement.cost)),
-            "overage_usd": answer::usd(Some(self.settlement.overage)),
-            "late": self.settlement.is_late(),
-            "presumed": self.settlement.replaces_presumed(),
-            "suspended": standing.suspended,
-            "remaining_usd": standing.remaining(),
-        })
-    }
-
     /// Closes the hold, with what is answered when it is asked for again. When money came back,
     /// tasks that wait for it may go.
     fn close(&self, settlement: Value) {
         let arguments = [self.hold.id.into(), JsonB(settlement).into()];
         CLOSE.with(|statement| statement.rows(self.session, &arguments).len());
         if !self.settlement.released.is_zero() {
-            WAKE.with(|statement| statement.rows(self.session, &[self.limits().into()]).len());
+            wake(self.session, self.limits());
         }
     }
+}
+
+/// Resumes tasks that wait for money of these budgets and services.
+pub fn wake(session: &Session, limit_ids: Vec<Uuid>) {
+    WAKE.with(|statement| statement.rows(session, &[limit_ids.into()]).len());
 }
 
 /// A budget, its window, and what was met there. In the order of settle_budgets.sql.

@@ -1,6 +1,6 @@
 -- Adds $2 to what is spent and $3 to what is held of the service $1: in its open window, within its
 -- limit (what is free always is), and when nobody must be told. $6 false: only if nothing else has
--- a say, so no substitute and no budget that may apply to agent $4 or task $5. $7: only while the
+-- a say, so no substitute and no budget that applies to agent $4 or task $5. $7: only while the
 -- service is not deferred. $8: only while all that is held is no more than this share of the limit,
 -- so that no single agent has more; null: however much it is. $9: the project that pays. $4 can be
 -- a gateway key too.
@@ -19,13 +19,7 @@ where s.id = $1 and devart_private.serves(s, $9)
   )
   and ($6 or (
       s.substitute_service_id is null
-      and ($4 is null or not exists (
-          select from devart.budgets b where b.scope in ('agent', 'key') and b.scope_id = $4))
-      and not exists (select from devart.budgets b where b.scope = 'total')
-      and not exists (
-          select from devart.budgets b
-          where b.project_id = $9 and b.scope = any (case when $4 is null and $5 is null
-              then '{project}'::devart.budget_scope[] else '{task,run,user,project}' end))
+      and not exists (select from devart_private.applicable_budgets($9, $4, $5))
   ))
 returning
     s.window_id, s.spent_usd,

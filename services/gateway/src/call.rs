@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use rust_decimal::Decimal;
 use uuid::Uuid;
 
+use crate::batches::SharedError;
 use crate::conversation::Conversation;
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
@@ -76,10 +77,19 @@ impl Call {
         digest: Option<Uuid>,
         failed: &[Uuid],
         client: &Client,
-    ) -> sqlx::Result<Verdict> {
+    ) -> Result<Verdict, SharedError> {
         let conversation = Conversation::of(&self.request, self.caller.task_id.is_some());
         let (store, mut pause) = (&gateway.store, FIRST_PAUSE);
         let mut until = Instant::now() + gateway.hold_wait;
+        // A task's retry must see its original, and a batch does not see its own calls.
+        let may_repeat = self.is_retry && digest.is_some();
+        if failed.is_empty()
+            && self.test_of.is_none()
+            && !may_repeat
+            && let Some(verdict) = store.begin_in_batch(self, digest, &conversation).await?
+        {
+            return Ok(verdict);
+        }
         loop {
             let may_wait = Instant::now() < until;
             let begun = store.begin(self, digest, &conversation, failed, may_wait);

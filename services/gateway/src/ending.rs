@@ -12,7 +12,7 @@ pub const PROVIDER_ERROR: &str = ModelCallOutcome::ProviderError.as_str();
 pub const INTERRUPTED: &str = ModelCallOutcome::Interrupted.as_str();
 pub const DISCONNECTED: &str = ModelCallOutcome::Disconnected.as_str();
 
-/// How a call ended; serialized, `p_result` of `finish_model_call`.
+/// How a call ended; serialized, one of `p_results` of `finish_model_calls`.
 #[derive(Debug, Default, Serialize)]
 pub struct Ending {
     pub outcome: &'static str,

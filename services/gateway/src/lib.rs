@@ -7,6 +7,7 @@
 //! It keeps no state and decides nothing about money: `sql/idempotent/gateway` does. No transaction
 //! is open while a provider works.
 
+mod batches;
 mod call;
 mod chain;
 pub mod config;

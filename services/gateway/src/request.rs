@@ -128,6 +128,11 @@ impl ModelRequest {
         self.raw(name).is_some_and(|raw| raw != "null")
     }
 
+    /// In bytes.
+    pub fn size(&self) -> usize {
+        self.body.len()
+    }
+
     /// The input tokens to hold money for.
     pub fn held_input_tokens(&self) -> u64 {
         estimate::with_framing(self.input_tokens, self.has("tools"))

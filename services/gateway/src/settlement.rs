@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use rust_decimal::Decimal;
 use serde_json::Value;
 
+use crate::batches::SharedError;
 use crate::ending::{Ending, SUCCEEDED};
 use crate::endpoint::Endpoint;
 use crate::in_flight::Flight;
@@ -95,7 +96,8 @@ impl Held {
             let (call_id, model) = (self.admission.call_id, &self.admission.model);
             tracing::warn!(%call_id, model, outcome = ending.outcome, "a call failed: {error}");
         }
-        match self.store(&ending).await {
+        let ending = Arc::new(ending);
+        match self.store(&ending, false).await {
             Ok(cost) => cost,
             Err(error) => {
                 let call_id = self.admission.call_id;
@@ -106,18 +108,23 @@ impl Held {
         }
     }
 
-    async fn store(&self, ending: &Ending) -> sqlx::Result<Option<Decimal>> {
+    async fn store(
+        &self,
+        ending: &Arc<Ending>,
+        is_repeated: bool,
+    ) -> Result<Option<Decimal>, SharedError> {
         let (store, call_id) = (&self.gateway.store, self.admission.call_id);
-        let cost = store.finish(call_id, &self.request, ending).await?;
+        let finished = store.finish(call_id, &self.request, ending, is_repeated);
+        let cost = finished.await?;
         observe::sent(&self.admission.model, self.request.route, ending, cost);
         Ok(cost)
     }
 
-    async fn retry(self, ending: Ending) {
+    async fn retry(self, ending: Arc<Ending>) {
         let until = Instant::now() + RETRY_FOR;
         loop {
             tokio::time::sleep(RETRY_INTERVAL).await;
-            let Err(error) = self.store(&ending).await else {
+            let Err(error) = self.store(&ending, true).await else {
                 return;
             };
             let code = error.as_database_error().and_then(|it| it.code());

@@ -26,12 +26,13 @@ $$;
 --
 -- is_usable: the gateway can call some deployment. pin: what a success pins. pinned_id: where the
 -- conversation is. is_bound: it continues a response that no other provider has. retry_after: the
--- seconds until a deployment that is left out after a 429 returns.
+-- seconds until a deployment that is left out after a 429 returns. has_several: the result can
+-- differ from call to call.
 create or replace function devart_private.deployments_to_try(
     p_call devart.model_calls, p_model devart.models, p_kinds jsonb, p_kind jsonb, p_failed uuid[],
     p_conversation jsonb,
     out deployments devart.model_deployments[], out is_usable boolean, out pin uuid,
-    out pinned_id uuid, out is_bound boolean, out retry_after numeric
+    out pinned_id uuid, out is_bound boolean, out retry_after numeric, out has_several boolean
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -44,7 +45,8 @@ declare
 begin
     is_bound := false;
     deployments := array(select d from devart.model_deployments d where d.model_id = p_model.id);
-    if cardinality(deployments) < 2 then
+    has_several := cardinality(deployments) > 1;
+    if not has_several then
         is_usable := (p_kinds -> p_model.provider) is not distinct from p_kind;
         if not is_usable or p_failed && array[p_model.id, (deployments[1]).id] then
             deployments := '{}';
@@ -128,7 +130,7 @@ set search_path = pg_catalog, pg_temp as $$
     select count(*)::int from gone
 $$;
 
--- Records how a call to one of several deployments ended; p_result is that of finish_model_call.
+-- Records how a call to one of several deployments ended; p_result is as in finish_model_calls.
 -- A failure cools the deployment down, unless the request may have caused it. Returns the seconds
 -- for which to defer the model: null unless all deployments cool down, and one of them after a 429.
 create or replace function devart_private.note_deployment_health(

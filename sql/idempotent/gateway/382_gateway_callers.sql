@@ -68,13 +68,21 @@ begin
 end
 $$;
 
+-- Without a search_path of its own, so that Postgres inlines it and reads only these columns.
+create or replace function devart_private.token_opens(p_task devart.tasks, p_secret bytea)
+returns boolean language sql as $$
+    select (p_task.status = 'IN_PROGRESS' and p_task.agent_id is not null
+        and p_task.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
+            devart_private.gateway_token_secret(p_task.lease_token), p_secret)) is true
+$$;
+
 -- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
 -- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
 -- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
--- order.
+-- order. With p_skip_locked, the token of a task that is locked already is not accepted.
 drop function if exists devart_private.gateway_caller(uuid, text, bytea);
-create function devart_private.gateway_caller(
-    p_task_id uuid, p_key_id text, p_secret bytea,
+create or replace function devart_private.gateway_caller(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
     out user_id uuid, out role devart.app_role, out models text[], out tools text[],
     out refusal text
@@ -82,13 +90,15 @@ create function devart_private.gateway_caller(
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_task_id is not null then
+    if p_task_id is not null and p_skip_locked then
         select t.project_id, t.agent_id, t.attempt, t.retry_count
         into project_id, agent_id, attempt, retry_count
-        from devart.tasks t
-        where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.agent_id is not null
-          and t.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
-              devart_private.gateway_token_secret(t.lease_token), p_secret)
+        from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
+        for no key update skip locked;
+    elsif p_task_id is not null then
+        select t.project_id, t.agent_id, t.attempt, t.retry_count
+        into project_id, agent_id, attempt, retry_count
+        from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update;
     elsif starts_with(p_key_id, 'dvk_') then
         select k.project_id, k.id, k.user_id, r.role, k.models, k.tools
@@ -140,6 +150,31 @@ begin
         select format('the project "%s" is archived', p.name) from devart.projects p
         where p.id = p_project_id and p.archived_at is not null and not exists (
             select from devart.tasks t where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'));
+end
+$$;
+
+-- The verdict on an authenticated caller who may not call p_model, or null. Notes the use of a key.
+create or replace function devart_private.caller_refusal(
+    p_project_id uuid, p_agent_id uuid, p_key_id uuid, p_models text[], p_key_refusal text,
+    p_model text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reason constant text := devart_private.archive_refusal(p_project_id, p_agent_id);
+begin
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
+    elsif p_key_id is not null then
+        perform devart_private.note_key_use(p_key_id);
+        if not devart_private.is_listed(p_model, p_models) then
+            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
+                coalesce(p_key_refusal, 'this key may call ' || coalesce(
+                    'only ' || nullif(array_to_string(p_models, ', '), ''), 'no model')));
+        end if;
+    end if;
+    return null;
 end
 $$;
 

@@ -24,29 +24,51 @@ set search_path = pg_catalog, pg_temp as $$
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
--- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
--- first to last, so calls that share some cannot deadlock.
-create or replace function devart_private.store_chain(
-    p_day date, p_owner_id uuid, p_digests uuid[], p_contents text[]
+-- Stores the requests and responses of calls, except those whose element of p_calls is null. Each
+-- request is two chains of parts: its other members, and its messages. p_digests and p_parts have
+-- all chains in a row, and p_ends the position at which each ends. Only new parts are inserted, and
+-- always in the same order, so that transactions that share some cannot deadlock.
+drop function if exists devart_private.store_chain(date, uuid, uuid[], text[]);
+create or replace function devart_private.store_model_bodies(
+    p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[],
+    p_responses text[], p_streams text[]
 )
-returns int language plpgsql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_known int := cardinality(p_digests);
 begin
-    while v_known > 0 loop
-        perform from devart_private.model_messages m
-        where m.day = p_day and m.owner_id = p_owner_id and m.digest = p_digests[v_known];
-        exit when found;
-        v_known := v_known - 1;
-    end loop;
-    if v_known < cardinality(p_digests) then
+    with chains as (
+        select c.id, c.ordinality as place, k.is_messages, o.*, coalesce((
+            select n.n from generate_series(o.last, o.before + 1, -1) as n (n)
+            where (select true from devart_private.model_messages m
+                   where m.day = o.day and m.owner_id = o.owner_id and m.digest = p_digests[n.n])
+            limit 1), o.before) as known
+        from unnest(p_calls) with ordinality c
+        cross join (values (false, 1), (true, 0)) as k (is_messages, back)
+        cross join lateral (
+            select (c.created_at at time zone 'UTC')::date as day,
+                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
+                coalesce(p_ends[2 * c.ordinality - k.back - 1], 0) as before,
+                p_ends[2 * c.ordinality - k.back] as last
+            offset 0) o
+        where c.id is not null
+    ),
+    parts as (
         insert into devart_private.model_messages (day, owner_id, digest, previous, content)
-        select p_day, p_owner_id, p_digests[v_known + u.n], p_digests[v_known + u.n - 1], u.content
-        from unnest(p_contents[v_known + 1:]) with ordinality as u (content, n)
-        on conflict do nothing;
-    end if;
-    return v_known;
+        select p.day, p.owner_id, p_digests[p.n],
+            case when p.n > p.before + 1 then p_digests[p.n - 1] end, p_parts[p.n]
+        from (
+            select c.day, c.owner_id, c.before, n.n
+            from chains c, generate_series(c.known + 1, c.last) as n (n)
+            order by c.day, c.owner_id, c.is_messages, n.n - c.before, p_digests[n.n]) p
+        on conflict do nothing
+    )
+    insert into devart_private.model_bodies (
+        call_id, day, members, messages, known_messages, response, stream)
+    select c.id, c.day,
+        case when c.before > coalesce(p_ends[2 * c.place - 2], 0) then p_digests[c.before] end,
+        case when c.last > c.before then p_digests[c.last] end, c.known - c.before,
+        p_responses[c.place], p_streams[c.place]
+    from chains c where c.is_messages;
 end
 $$;
 

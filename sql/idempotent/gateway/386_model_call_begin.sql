@@ -1,5 +1,6 @@
 -- Admitting a model call: replay it, hold money for it on the model or a fallback, or refuse it.
--- The gateway calls begin_model_call; holding is native (pg_devart/src/money/model_call.rs).
+-- The gateway calls begin_model_call for each call that its batch did not admit. Holding is native
+-- (pg_devart/src/money/model_call.rs).
 
 -- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
 -- that used a retry, unless one of its requests was never answered: the provider or the gateway
@@ -22,6 +23,16 @@ set search_path = pg_catalog, pg_temp as $$
               where again.task_id = p_task_id and again.attempt = c.attempt
                 and again.request_digest = c.request_digest and again.outcome = 'succeeded'
                 and again.created_at > c.created_at))
+$$;
+
+-- Whether a task's request that is not a retry can have a response to replay.
+create or replace function devart_private.may_replay(p_call devart.model_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 1 or exists (
+        select from devart.model_calls c where c.task_id = p_call.task_id and c.client_left);
+end
 $$;
 
 -- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
@@ -202,6 +213,25 @@ begin
 end
 $$;
 
+-- In tokens. It is assumed for a model whose limit is unknown.
+create or replace function devart_private.longest_reply(p_model devart.models)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(p_model.max_output_tokens, 128000);
+end
+$$;
+
+-- The cap for a request that needs one and has none. An unknown model may have a small context.
+create or replace function devart_private.modest_output_cap(p_model devart.models, p_least int)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return least(p_model.max_output_tokens, greatest(
+        p_least, case when p_model.max_output_tokens is null then 4096 else 16384 end));
+end
+$$;
+
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
 -- Answers as hold_within_limits, or with the verdict wait_for_holds.
 create or replace function devart_private.hold_affordable_call(
@@ -214,8 +244,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
-    -- The longest reply that is assumed of a model whose limit is unknown.
-    v_assumed_output constant int := 128000;
     v_cap constant int := coalesce(
         p_most_output,
         devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
@@ -230,15 +258,13 @@ begin
         if p_call.route <> 'messages' then
             v_answer := devart_private.hold_within_limits(
                 p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-                coalesce(v_most, v_assumed_output), coalesce(v_most, v_assumed_output), p_choices,
-                p_hold_seconds, v_output);
+                devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
+                p_choices, p_hold_seconds, v_output);
             if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
                 return v_answer - 'output_cap';
             end if;
         end if;
-        -- A modest cap. An unknown model may have a small context.
-        v_most := least(v_most, greatest(
-            p_least_output, case when v_most is null then 4096 else 16384 end));
+        v_most := devart_private.modest_output_cap(p_model, p_least_output);
     end if;
     loop
         v_answer := devart_private.hold_within_limits(
@@ -254,6 +280,23 @@ begin
         end if;
         v_least := p_least_output;
     end loop;
+end
+$$;
+
+-- The verdict on an admitted call.
+create or replace function devart_private.admission(
+    p_call devart.model_calls, p_model devart.models, p_deployment devart.model_deployments,
+    p_has_alternative boolean, p_pin uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return jsonb_build_object(
+        'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
+        'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
+        'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
+        'upstream', case when strpos(p_deployment.upstream, '*') > 0 then p_model.upstream
+            else p_deployment.upstream end);
 end
 $$;
 
@@ -291,7 +334,6 @@ declare
     v_left int;
     v_over_limit jsonb;
     v_name text;
-    v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -324,25 +366,19 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
-    if p_task_id is not null and p_failed = '{}' and (v_call.attempt > 1 or v_is_retry or exists (
-        select from devart.model_calls c where c.task_id = p_task_id and c.client_left)) then
+    if p_task_id is not null and p_failed = '{}'
+        and (v_is_retry or devart_private.may_replay(v_call)) then
         v_answer := devart_private.replay_model_call(v_call, v_is_retry);
         if v_answer is not null then
             return v_answer;
         end if;
     end if;
 
-    v_reason := devart_private.archive_refusal(v_call.project_id, v_call.agent_id);
-    if v_reason is not null then
-        return jsonb_build_object(
-            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
-    elsif v_call.key_id is not null then
-        perform devart_private.note_key_use(v_call.key_id);
-        if not devart_private.is_listed(p_model, v_caller.models) then
-            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
-                coalesce(v_caller.refusal, 'this key may call ' || coalesce(
-                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model')));
-        end if;
+    v_answer := devart_private.caller_refusal(
+        v_call.project_id, v_call.agent_id, v_call.key_id, v_caller.models, v_caller.refusal,
+        p_model);
+    if v_answer is not null then
+        return v_answer;
     end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
@@ -424,12 +460,9 @@ begin
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
         v_call.tags, v_deployment.id, v_deployment.provider
-    );
-    return v_answer || jsonb_build_object(
-        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
-        'deployment_id', v_deployment.id, 'has_alternative', v_left > 0, 'pin', v_routing.pin,
-        'provider', v_deployment.provider,
-        'upstream', case when strpos(v_deployment.upstream, '*') > 0 then v_model.upstream
-            else v_deployment.upstream end);
+    )
+    returning * into v_call;
+    return v_answer
+        || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
 end
 $$;

@@ -71,11 +71,170 @@ begin
 end
 $$;
 
--- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
--- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
+-- A call's error as its record shows it, which every member reads.
+create or replace function devart_private.recorded_error(p_call devart.model_calls, p_result jsonb)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.error_without_prompt(
+            (p_result ->> 'status_code')::int, p_result ->> 'error')
+        from devart.projects p
+        where p.id = p_call.project_id
+          and (p.prompt_role <> 'viewer' or not devart_private.key_stores_prompts(p_call.key_id))
+    ), p_result ->> 'error');
+end
+$$;
+
+-- Completes the records of calls that are settled or released, and updates the health of their
+-- deployments and models. The arrays have one element per call; p_settled has the answers of
+-- settle_model_calls. p_balanced: the models that have several deployments.
+create or replace function devart_private.record_model_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_settled jsonb[], p_balanced uuid[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.model_calls;
+    v_at int;
+    v_defer_seconds float8;
+    v_working uuid[] := '{}';
+begin
+    for v_call in
+        update devart.model_calls c
+        set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
+             status_code, error, first_byte_ms, duration_ms) = (
+            select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
+                coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
+                coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
+                case when r.error is not null
+                    then devart_private.recorded_error(c, p_results[n.n]) end,
+                r.first_byte_ms, r.duration_ms
+            from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
+                outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
+                cut_by_cap boolean, status_code int, error text, first_byte_ms int,
+                duration_ms int))
+        where c.id = any (p_ids)
+        returning c.*
+    loop
+        v_at := array_position(p_ids, v_call.id);
+        if v_call.partly_priced then
+            perform devart_private.alert_unpriced(v_call, p_settled[v_at] -> 'unpriced');
+        end if;
+        -- A further success of a deployment changes nothing.
+        continue when v_call.outcome = 'succeeded' and v_call.deployment_id = any (v_working);
+        v_working := case when v_call.outcome = 'succeeded'
+            then v_working || v_call.deployment_id else '{}' end;
+        v_defer_seconds := case
+            when v_call.service_id = any (p_balanced) and v_call.deployment_id is not null
+            then devart_private.note_deployment_health(v_call, p_results[v_at])
+            else (p_results[v_at] ->> 'defer_seconds')::float8 end;
+        -- Rate limits are per model, so one of them does not defer a whole pattern.
+        if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
+            perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
+        end if;
+        perform devart_private.note_model_health(v_call);
+    end loop;
+end
+$$;
+
+-- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
+-- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
 -- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, tiers and billed_usd. Returns the cost in US dollars. Calling
--- it again changes nothing; a call that was presumed spent is corrected.
+-- retry_after, pin, response_digest, tiers and billed_usd. Returns the costs in US dollars, in the
+-- order of p_ids. Calling it again changes nothing; a call that was presumed spent is corrected.
+create or replace function devart_private.finish_model_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
+    p_parts text[], p_responses text[], p_streams text[]
+)
+returns numeric[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_size constant int[] := array[cardinality(p_ids)];
+    v_is_recording constant boolean := devart_private.setting('record_model_bodies') = 'true';
+    -- These four have an element for each of p_ids.
+    v_costs numeric[] := array_fill(null::numeric, v_size);
+    v_ending uuid[] := array_fill(null::uuid, v_size);
+    v_stored devart.model_calls[] := array_fill(null::devart.model_calls, v_size);
+    v_settled jsonb[] := array_fill(null::jsonb, v_size);
+    v_open uuid[];
+    v_balanced uuid[] := '{}';
+    v_release_ids uuid[];
+    v_settle_ids uuid[];
+    v_settle_usages jsonb[];
+    v_answers jsonb[];
+    v_row record;
+    v_call devart.model_calls;
+    v_result jsonb;
+    v_at int;
+begin
+    perform devart_private.limit_lock_waits(cardinality(p_ids));
+    v_open := array(
+        select case when h.status = 'HELD' then h.id end from devart.holds h
+        where h.id = any (p_ids) order by h.id for no key update);
+    for v_row in
+        select c as call, exists (
+            select from devart.model_deployments d
+            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several
+        from devart.model_calls c where c.id = any (p_ids)
+        -- The order in which pins are locked.
+        order by p_results[array_position(p_ids, c.id)] ->> 'pin', c.id
+    loop
+        v_call := v_row.call;
+        v_at := array_position(p_ids, v_call.id);
+        if v_call.outcome not in ('running', 'lost') then
+            v_costs[v_at] := v_call.cost_usd;
+            continue;
+        end if;
+        v_costs[v_at] := 0;
+        v_ending[v_at] := v_call.id;
+        v_result := p_results[v_at];
+        if v_is_recording and devart_private.key_stores_prompts(v_call.key_id) then
+            v_stored[v_at] := v_call;
+        end if;
+        if v_row.has_several then
+            v_balanced := v_balanced || v_call.service_id;
+            if v_result ->> 'outcome' in ('succeeded', 'disconnected') then
+                perform devart_private.pin_deployment(
+                    v_call, (v_result ->> 'pin')::uuid, (v_result ->> 'response_digest')::uuid);
+            end if;
+        end if;
+        if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
+            p_usages[v_at] := devart_private.reprice_model_call(
+                v_call, p_usages[v_at], v_result -> 'tiers', (v_result ->> 'billed_usd')::numeric);
+        end if;
+        if p_usages[v_at] is null and v_call.id = any (v_open) then
+            v_release_ids := v_release_ids || v_call.id;
+        else
+            v_settle_ids := v_settle_ids || v_call.id;
+            v_settle_usages := v_settle_usages || coalesce(p_usages[v_at], '{"input_token": 0}');
+        end if;
+    end loop;
+    -- Before the settlement, which locks budgets that other calls wait for.
+    if v_is_recording then
+        perform devart_private.store_model_bodies(
+            v_stored, p_ends, p_digests, p_parts, p_responses, p_streams);
+    end if;
+
+    if v_release_ids is not null then
+        perform devart_private.lock_scopes_of_holds(v_release_ids || v_settle_ids);
+        perform devart_private.release_holds(v_release_ids, 'RELEASED');
+    end if;
+    v_answers := devart_private.settle_model_calls(v_settle_ids, v_settle_usages);
+    for n in 1..coalesce(cardinality(v_answers), 0) loop
+        v_at := array_position(p_ids, v_settle_ids[n]);
+        v_settled[v_at] := v_answers[n];
+        v_costs[v_at] := (v_answers[n] -> 'charged_usd')::numeric;
+    end loop;
+    perform devart_private.end_limited_calls(v_ending, p_usages, p_results);
+    perform devart_private.record_model_calls(v_ending, p_usages, p_results, v_settled, v_balanced);
+    return v_costs::numeric(18, 6)[];
+end
+$$;
+
+-- For gateways of 0.4.0, which end one call at a time.
 drop function if exists devart_private.finish_model_call(
     uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
@@ -83,90 +242,13 @@ create or replace function devart_private.finish_model_call(
     p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
 )
 returns numeric language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
-declare
-    v_call devart.model_calls;
-    v_is_stored boolean;
-    v_day date;
-    v_owner_id uuid;
-    v_known int;
-    v_withheld text;
-    v_settled jsonb;
-    v_has_several boolean;
-    v_defer_seconds float8 := p_result ->> 'defer_seconds';
+set search_path = pg_catalog, pg_temp as $$
 begin
-    perform from devart.holds h where h.id = p_id for no key update;
-    select c.* into v_call from devart.model_calls c where c.id = p_id;
-    if not found or v_call.outcome not in ('running', 'lost') then
-        return v_call.cost_usd;
-    end if;
-
-    -- Before the settlement, which locks budgets that other calls wait for.
-    v_is_stored := devart_private.key_stores_prompts(v_call.key_id);
-    if v_is_stored and devart_private.setting('record_model_bodies') = 'true' then
-        v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.key_id, v_call.service_id);
-        v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
-        v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
-        insert into devart_private.model_bodies (
-            call_id, day, members, messages, known_messages, response, stream)
-        values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
-                p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
-    end if;
-    v_has_several := v_call.deployment_id is not null and exists (
-        select from devart.model_deployments d
-        where d.model_id = v_call.service_id and d.id <> v_call.deployment_id);
-    if v_has_several and p_result ->> 'outcome' in ('succeeded', 'disconnected') then
-        perform devart_private.pin_deployment(
-            v_call, (p_result ->> 'pin')::uuid, (p_result ->> 'response_digest')::uuid);
-    end if;
-    if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
-        p_usage := devart_private.reprice_model_call(
-            v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
-    end if;
-
-    if p_usage is null and exists (
-        select from devart.holds h where h.id = p_id and h.status = 'HELD') then
-        perform devart_private.release_holds(array[p_id], 'RELEASED');
-    else
-        v_settled := devart_private.settle_model_call(
-            p_id, coalesce(p_usage, '{"input_token": 0}'));
-    end if;
-    if v_settled ? 'unpriced' then
-        perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
-    end if;
-    if v_has_several then
-        v_defer_seconds := devart_private.note_deployment_health(v_call, p_result);
-    end if;
-    -- Rate limits are per model, so one of them does not defer a whole pattern.
-    if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
-        perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
-    end if;
-    perform devart_private.end_limited_call(p_id, p_usage, (p_result ->> 'status_code')::int);
-
-    v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
-    v_call.error := p_result ->> 'error';
-    if v_call.error is not null then
-        -- Every member reads the record.
-        select devart_private.error_without_prompt((p_result ->> 'status_code')::int, v_call.error)
-        into v_withheld from devart.projects p
-        where p.id = v_call.project_id and (not v_is_stored or p.prompt_role <> 'viewer');
-        v_call.error := coalesce(v_withheld, v_call.error);
-    end if;
-    update devart.model_calls c
-    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
-        usage = p_usage - 'billed_usd',
-        reasoning_tokens = (p_result ->> 'reasoning_tokens')::bigint, cost_usd = v_call.cost_usd,
-        estimated = (p_result ->> 'estimated')::boolean,
-        partly_priced = coalesce(v_settled ? 'unpriced', false),
-        cut_by_cap = (p_result ->> 'cut_by_cap')::boolean,
-        status_code = (p_result ->> 'status_code')::int, error = v_call.error,
-        first_byte_ms = (p_result ->> 'first_byte_ms')::int,
-        duration_ms = (p_result ->> 'duration_ms')::int
-    where c.id = p_id
-    returning c.* into v_call;
-    perform devart_private.note_model_health(v_call);
-    return v_call.cost_usd;
+    return (devart_private.finish_model_calls(
+        array[p_id], array[p_usage], array[p_result],
+        array[cardinality(p_members), cardinality(p_members) + cardinality(p_messages)],
+        p_member_digests || p_message_digests, p_members || p_messages, array[p_response],
+        array[p_stream]))[1];
 end
 $$;
 

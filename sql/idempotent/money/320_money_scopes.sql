@@ -107,20 +107,24 @@ begin
 end
 $$;
 
--- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
--- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
--- a limit by creating children. An agent that names no task works on those that it has in hand: the
--- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
--- and the project's always apply. p_agent_id can also be a gateway key's id: then the budgets of
--- the key and of its owner apply.
-create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
+-- The budgets of a task, its run and its creator, and of all tasks that it descends from, so that
+-- nobody escapes a limit by creating children. An agent that names no task works on those that it
+-- has in hand: the budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+create or replace function devart_private.budgets_of_tasks(
+    p_project_id uuid, p_agent_id uuid, p_task_id uuid
+)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
 begin
+    if p_task_id is null then
+        perform from devart.tasks t
+        where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS' limit 1;
+        if not found then
+            return '{}';
+        end if;
+    end if;
     return (
         with recursive work (id, workflow_run_id, created_by) as (
             select t.id, t.workflow_run_id, t.created_by from devart.tasks t
@@ -137,12 +141,7 @@ begin
             from line n join devart_private.task_lines l on l.task_id = n.continues_at
         ),
         scopes (scope, scope_id) as (
-            select 'agent'::devart.budget_scope, p_agent_id
-            union select 'total', '00000000-0000-0000-0000-000000000000'
-            union select 'project', v_project_id
-            union select 'key', p_agent_id
-            union select 'user', k.user_id from devart.gateway_keys k where k.id = p_agent_id
-            union select 'task', p_task_id
+            select 'task'::devart.budget_scope, p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
             union select 'user', w.created_by from work w
@@ -152,9 +151,47 @@ begin
         )
         select coalesce(array_agg(b.id order by b.id), '{}')
         from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = case s.scope
-            when 'user' then devart_private.member_scope_id(v_project_id, s.scope_id)
+            when 'user' then devart_private.member_scope_id(p_project_id, s.scope_id)
             else s.scope_id end
     );
+end
+$$;
+
+-- The budgets that apply to an agent or a gateway key and its task: the total, the project's, its
+-- own, that of the key's owner, and budgets_of_tasks. Without a search_path of its own, so that
+-- Postgres inlines it.
+create or replace function devart_private.applicable_budgets(
+    p_project_id uuid, p_payer_id uuid, p_task_id uuid
+)
+returns setof uuid language sql stable as $$
+    select b.id
+    from (
+        select unnest('{total,project,agent,key,user}'::devart.budget_scope[]), unnest(array[
+            '00000000-0000-0000-0000-000000000000', p_project_id, p_payer_id, p_payer_id,
+            (select devart_private.member_scope_id(p_project_id, k.user_id)
+             from devart.gateway_keys k where k.id = p_payer_id)])) as s (scope, scope_id)
+    cross join lateral (
+        select o.id from devart.budgets o
+        where o.scope = s.scope and o.scope_id = s.scope_id limit 1) b
+    union all
+    select unnest(devart_private.budgets_of_tasks(p_project_id, p_payer_id, p_task_id))
+    where coalesce(p_payer_id, p_task_id) is not null and exists (
+        select from devart.budgets b
+        where b.project_id = p_project_id and b.scope = any ('{task,run,user}'))
+$$;
+
+-- applicable_budgets in id order. p_agent_id can also be a gateway key's id.
+create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
+begin
+    return array(
+        select distinct b.id
+        from devart_private.applicable_budgets(v_project_id, p_agent_id, p_task_id) as b (id)
+        order by b.id);
 end
 $$;
 

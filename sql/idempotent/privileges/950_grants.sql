@@ -413,6 +413,7 @@ grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
     devart_private.record_refused_call, devart_private.note_client_left,
+    devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])

@@ -17,9 +17,9 @@ begin
 end
 $$;
 
--- Why one limit refuses a call now, or null.
+-- Why one limit refuses p_calls calls with p_tokens in all, or null.
 create or replace function devart_private.refusal_by_limit(
-    p_limit devart_private.rate_limits, p_tokens bigint
+    p_limit devart_private.rate_limits, p_tokens bigint, p_calls bigint default 1
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -33,9 +33,11 @@ declare
 begin
     if p_tokens > p_limit.tokens_per_minute then
         v_measure := 'tokens_per_minute';
+    elsif p_calls > p_limit.requests_per_minute then
+        v_measure := 'requests_per_minute';
     else
         -- The latest second that must leave the window before the call fits.
-        select w.counted_until, case when w.requests >= p_limit.requests_per_minute
+        select w.counted_until, case when w.requests + p_calls > p_limit.requests_per_minute
             then 'requests_per_minute' else 'tokens_per_minute' end
         into v_until, v_measure
         from (
@@ -44,13 +46,13 @@ begin
             from devart_private.rate_limit_usage u
             where u.limit_id = p_limit.id and u.counted_until > v_now
             window later as (order by u.counted_until desc)) w
-        where w.requests >= p_limit.requests_per_minute
+        where w.requests + p_calls > p_limit.requests_per_minute
            or w.tokens + p_tokens > p_limit.tokens_per_minute
         order by w.counted_until desc limit 1;
     end if;
     if v_measure is null then
         if p_limit.calls_in_flight is null
-           or devart_private.count_in_flight(p_limit.id) < p_limit.calls_in_flight then
+           or devart_private.count_in_flight(p_limit.id) + p_calls <= p_limit.calls_in_flight then
             return null;
         end if;
         v_measure := 'calls_in_flight';

@@ -21,6 +21,30 @@ begin
 end
 $$;
 
+create or replace function devart_private.limits_of_call(p_call devart.model_calls)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array(
+        select l.id from devart_private.rate_limits l where l.id in (
+            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+end
+$$;
+
+-- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
+-- otherwise the client's.
+create or replace function devart_private.output_at_deployment(
+    p_call devart.model_calls, p_sent bigint, p_asked bigint
+)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_sent <> p_asked and p_call.route <> 'embeddings'
+            and devart_private.default_output_cap(p_call.deployment_id, 0, 1) is not null
+        then p_sent else p_asked end;
+end
+$$;
+
 -- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
 -- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
 create or replace function devart_private.hold_within_limits(
@@ -31,11 +55,9 @@ create or replace function devart_private.hold_within_limits(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := array(
-        select l.id from devart_private.rate_limits l where l.id in (
-            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+    v_ids uuid[] := devart_private.limits_of_call(p_call);
     v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
-    v_output bigint := coalesce(p_asked_output, 0);
+    v_output bigint;
     v_answer jsonb;
     v_refusal jsonb;
 begin
@@ -43,10 +65,9 @@ begin
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-    elsif p_call.route <> 'embeddings' and devart_private.default_output_cap(
-        p_call.deployment_id, p_input_tokens, p_choices) is not null then
-        v_output := coalesce(p_most::bigint * p_choices, 0);
     end if;
+    v_output := devart_private.output_at_deployment(
+        p_call, coalesce(p_most::bigint * p_choices, 0), coalesce(p_asked_output, 0));
     v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
     if v_refusal is not null then
         return v_refusal;

@@ -28,7 +28,8 @@ end
 $$;
 
 create or replace trigger model_calls_trace after insert or update of outcome on devart.model_calls
-    for each row execute function devart_private.trace_call('model_call');
+    for each row when (new.outcome <> 'running')
+    execute function devart_private.trace_call('model_call');
 
 create or replace trigger tool_calls_trace after insert or update of outcome on devart.tool_calls
     for each row execute function devart_private.trace_call('tool_call');

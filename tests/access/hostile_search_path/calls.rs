@@ -452,6 +452,11 @@ pub const CALLS: &[(&str, &str)] = &[
             '{\"openai\": 1}', '{}', false, 60) b,
             pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid), lateral (select a.call_id as id) c
         where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
+    ("devart_owner", "select devart_private.begin_model_calls(pg_catalog.jsonb_build_array(pg_catalog.jsonb_build_object(
+            'key_id', k.key_id, 'secret', k.key_sha256, 'model', 'gpt-4o', 'route', 'chat', 'streamed', false,
+            'input_unit', 'input_token', 'input_tokens', 1, 'most_output', 1, 'choices', 1)), '{\"openai\": 1}', 60)
+        from devart_private.agent_api_keys k
+        where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
     ("service_role", "select devart.gateway_token(t.id, devart_private.unseal_lease_token(t.lease_token))
         from devart.tasks t where t.title = 'calls a model'"),
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),

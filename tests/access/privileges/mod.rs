@@ -635,8 +635,10 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
     ];
     let gateway = [
         "begin_model_call",
+        "begin_model_calls",
         "begin_server_call",
         "finish_model_call",
+        "finish_model_calls",
         "finish_model_test",
         "finish_server_call",
         "gateway_models",

@@ -1,5 +1,7 @@
 //! The functions of `sql/idempotent/gateway`, one round trip each.
 
+mod batched;
+
 use std::sync::Arc;
 
 use devart_kit::db::OneTrip;
@@ -11,6 +13,8 @@ use sqlx::types::Json;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use self::batched::{Begin, Ended, Finish};
+use crate::batches::{Batches, SharedError};
 use crate::conversation::Conversation;
 use crate::credential::Credential;
 use crate::ending::Ending;
@@ -23,13 +27,15 @@ use crate::request::ModelRequest;
 
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
-const FINISH: &str = "select devart_private.finish_model_call($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
 const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
 const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
 const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
 const REPORT: &str = "select devart_private.report_gateway($1, $2)";
 const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
+
+/// In bytes. Storing a larger call would delay the others of its batch.
+const LARGEST_BATCHED_CALL: usize = 1 << 20;
 
 /// What `begin_model_call` decides.
 #[derive(Debug)]
@@ -39,6 +45,19 @@ pub enum Verdict {
     WaitForHolds,
     WaitForResponse,
     Refused(Refusal),
+}
+
+impl Verdict {
+    fn read(answer: &Value) -> sqlx::Result<Self> {
+        let verdict = match answer["verdict"].as_str() {
+            Some("admitted") => Admission::deserialize(answer).map(Verdict::Admitted),
+            Some("replay") => Replay::deserialize(answer).map(Verdict::Replay),
+            Some("wait_for_holds") => Ok(Verdict::WaitForHolds),
+            Some("wait_for_response") => Ok(Verdict::WaitForResponse),
+            _ => Refusal::deserialize(answer).map(Verdict::Refused),
+        };
+        verdict.map_err(|error| sqlx::Error::Decode(error.into()))
+    }
 }
 
 /// Money is held for a call of this model.
@@ -90,16 +109,38 @@ pub struct Model {
 pub struct Store {
     pool: PgPool,
     kinds: Arc<Value>,
+    admissions: Arc<Batches<Begin>>,
+    settlements: Arc<Batches<Finish>>,
     pub hold_seconds: f64,
 }
 
 impl Store {
     pub fn new(pool: PgPool, providers: &Providers, hold_seconds: u32) -> Self {
+        let (kinds, hold_seconds) = (Arc::new(providers.kinds()), hold_seconds.into());
+        let begin = Begin {
+            pool: pool.clone(),
+            kinds: Arc::clone(&kinds),
+            hold_seconds,
+        };
         Self {
+            admissions: Arc::new(Batches::start(begin)),
+            settlements: Arc::new(Batches::start(Finish(pool.clone()))),
             pool,
-            kinds: Arc::new(providers.kinds()),
-            hold_seconds: hold_seconds.into(),
+            kinds,
+            hold_seconds,
         }
+    }
+
+    /// Asks for admission together with other calls. `None`: [`Store::begin`] must decide.
+    pub async fn begin_in_batch(
+        &self,
+        call: &Call,
+        digest: Option<Uuid>,
+        conversation: &Conversation,
+    ) -> Result<Option<Verdict>, SharedError> {
+        let request = Begin::request(call, digest, conversation);
+        let answer = self.admissions.together(request).await?;
+        Ok(answer.as_ref().map(Verdict::read).transpose()?)
     }
 
     /// `failed`: the deployments that have been tried for this request.
@@ -136,38 +177,27 @@ impl Store {
             .bind(options)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await?;
-        let verdict = match answer["verdict"].as_str() {
-            Some("admitted") => Admission::deserialize(&answer).map(Verdict::Admitted),
-            Some("replay") => Replay::deserialize(&answer).map(Verdict::Replay),
-            Some("wait_for_holds") => Ok(Verdict::WaitForHolds),
-            Some("wait_for_response") => Ok(Verdict::WaitForResponse),
-            _ => Refusal::deserialize(&answer).map(Verdict::Refused),
-        };
-        verdict.map_err(|error| sqlx::Error::Decode(error.into()))
+        Verdict::read(&answer)
     }
 
-    /// Settles and records a call. Returns its cost. Safe to repeat.
+    /// Settles and records a call. Returns its cost. Safe to repeat. A repetition runs alone, since
+    /// it could fail each batch again.
     pub async fn finish(
         &self,
         call_id: Uuid,
-        request: &ModelRequest,
-        ending: &Ending,
-    ) -> sqlx::Result<Option<Decimal>> {
-        let (members, messages) = request.chains();
-        let [member_parts, message_parts] = [&members, &messages]
-            .map(|it| it.parts.iter().map(AsRef::as_ref).collect::<Vec<&str>>());
-        sqlx::query_scalar(FINISH)
-            .bind(call_id)
-            .bind(ending.usage.as_ref().map(|usage| Json(&usage.units)))
-            .bind(Json(ending))
-            .bind(&members.digests)
-            .bind(member_parts)
-            .bind(&messages.digests)
-            .bind(message_parts)
-            .bind(&ending.response)
-            .bind(&ending.stream)
-            .fetch_one(OneTrip::Alone(&self.pool))
-            .await
+        request: &Arc<ModelRequest>,
+        ending: &Arc<Ending>,
+        is_repeated: bool,
+    ) -> Result<Option<Decimal>, SharedError> {
+        let ended = Ended {
+            call_id,
+            request: Arc::clone(request),
+            ending: Arc::clone(ending),
+        };
+        match is_repeated || ended.size() > LARGEST_BATCHED_CALL {
+            true => self.settlements.alone(ended).await,
+            false => self.settlements.together(ended).await,
+        }
     }
 
     /// Extends the holds of running calls. Returns those whose response nobody will need.

@@ -1,0 +1,12 @@
+-- For each distinct project $1, agent or key $2 and task $3: the budgets that apply, and the
+-- services on which the task has a hold that its call must use first (../unused_holds.sql).
+select p.payer_id, p.task_id,
+    array(
+        select b.id
+        from devart_private.applicable_budgets(p.project_id, p.payer_id, p.task_id) as b (id)),
+    array(
+        select unnest(array[h.service_id, coalesce(h.delegated_from, h.service_id)])
+        from devart.holds h
+        where h.task_id = p.task_id and h.status = 'HELD' and h.follows_lease
+          and h.dispatched is not true)
+from (select distinct * from unnest($1, $2, $3)) as p (project_id, payer_id, task_id)

@@ -1,0 +1,9 @@
+-- Appends to the ledger: $1 holds, $2 kinds, $3 US dollars, $4 usages.
+insert into devart.charges
+    (service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
+     usage, kind, delegated_from, project_id, key_id, user_id, tags)
+select h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id, h.agent_id,
+    h.attempt, e.amount_usd, e.usage, e.kind::devart.charge_kind, h.delegated_from, h.project_id,
+    h.key_id, h.user_id, h.tags
+from unnest($1, $2, $3, $4) as e (hold_id, kind, amount_usd, usage)
+cross join lateral (select o.* from devart.holds o where o.id = e.hold_id limit 1) h

@@ -1,0 +1,177 @@
+//! Sending many calls to the database in one statement. Calls that arrive while a batch runs form
+//! the next one, so a call to an idle gateway does not wait (docs/design/gateway-batches.md).
+
+use std::slice;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, oneshot};
+
+/// Bounds how long a batch keeps its budgets locked.
+const LARGEST_BATCH: usize = 64;
+
+/// A batch that takes longer may be waiting for a lock, so the next one starts beside it.
+const SLOW_BATCH: Duration = Duration::from_millis(100);
+
+/// The error of a statement, which all calls of its batch may share.
+pub type SharedError = Arc<sqlx::Error>;
+
+/// A statement that handles any number of calls in one transaction.
+pub trait Statement: Send + Sync + 'static {
+    /// The label of its metrics.
+    const STAGE: &'static str;
+    type Call: Send + Sync;
+    type Answer: Send;
+
+    /// Returns one answer for each call, in the same order.
+    fn run(
+        &self,
+        calls: &[Self::Call],
+    ) -> impl Future<Output = sqlx::Result<Vec<Self::Answer>>> + Send;
+}
+
+enum Outcome<S: Statement> {
+    Answered(S::Answer),
+    /// The batch was rolled back, perhaps because of another call.
+    Returned(S::Call),
+    Failed(SharedError),
+}
+
+type Queued<S> = (<S as Statement>::Call, oneshot::Sender<Outcome<S>>);
+
+/// The queue of one statement.
+pub struct Batches<S: Statement> {
+    statement: Arc<S>,
+    /// The gateway's limit on clients bounds its length.
+    queue: mpsc::UnboundedSender<Queued<S>>,
+}
+
+impl<S: Statement> Batches<S> {
+    /// Runs batches until the queue is dropped.
+    pub fn start(statement: S) -> Self {
+        let statement = Arc::new(statement);
+        let (queue, mut queued) = mpsc::unbounded_channel();
+        let shared = Arc::clone(&statement);
+        tokio::spawn(async move {
+            let mut batch = Vec::new();
+            while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
+                let running = tokio::spawn(run(Arc::clone(&shared), std::mem::take(&mut batch)));
+                let _ = tokio::time::timeout(SLOW_BATCH, running).await;
+            }
+        });
+        Self { statement, queue }
+    }
+
+    /// Runs the call with the next batch, and again alone if that is rolled back.
+    pub async fn together(&self, call: S::Call) -> Result<S::Answer, SharedError> {
+        let (sender, outcome) = oneshot::channel();
+        let _ = self.queue.send((call, sender));
+        match outcome.await.map_err(|_| sqlx::Error::WorkerCrashed)? {
+            Outcome::Answered(answer) => Ok(answer),
+            Outcome::Returned(call) => self.alone(call).await,
+            Outcome::Failed(error) => Err(error),
+        }
+    }
+
+    /// Runs the call in a transaction of its own.
+    pub async fn alone(&self, call: S::Call) -> Result<S::Answer, SharedError> {
+        let mut answers = self.statement.run(slice::from_ref(&call)).await?;
+        Ok(answers.pop().ok_or(sqlx::Error::RowNotFound)?)
+    }
+}
+
+async fn run<S: Statement>(statement: Arc<S>, batch: Vec<Queued<S>>) {
+    let (calls, senders): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
+    metrics::counter!("devart_gateway_batches_total", "stage" => S::STAGE).increment(1);
+    metrics::counter!("devart_gateway_batched_calls_total", "stage" => S::STAGE)
+        .increment(calls.len() as u64);
+    let outcomes: Vec<Outcome<S>> = match statement.run(&calls).await {
+        Ok(answers) => answers.into_iter().map(Outcome::Answered).collect(),
+        Err(error) if calls.len() > 1 && may_be_one_calls_fault(&error) => {
+            let (stage, count) = (S::STAGE, calls.len());
+            tracing::info!(stage, count, "repeating a batch call by call: {error}");
+            calls.into_iter().map(Outcome::Returned).collect()
+        }
+        Err(error) => {
+            let error = Arc::new(error);
+            let failed = |_| Outcome::Failed(Arc::clone(&error));
+            calls.into_iter().map(failed).collect()
+        }
+    };
+    for (sender, outcome) in senders.into_iter().zip(outcomes) {
+        let _ = sender.send(outcome);
+    }
+}
+
+/// After a lost connection or a shutdown, the batch may have committed and must not be repeated.
+fn may_be_one_calls_fault(error: &sqlx::Error) -> bool {
+    let code = error.as_database_error().and_then(|it| it.code());
+    code.is_some_and(|code| !code.starts_with("08") && !code.starts_with("57P"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+
+    use futures::future::join_all;
+
+    use super::*;
+
+    const LOSES_THE_CONNECTION: usize = 1000;
+    const NEVER_ENDS: usize = 1001;
+
+    /// Doubles numbers, and remembers the size of each batch.
+    #[derive(Default)]
+    struct Double(Mutex<Vec<usize>>);
+
+    impl Statement for Double {
+        const STAGE: &'static str = "test";
+        type Call = usize;
+        type Answer = usize;
+
+        async fn run(&self, calls: &[usize]) -> sqlx::Result<Vec<usize>> {
+            self.0.lock().expect("no panic").push(calls.len());
+            match calls[0] {
+                LOSES_THE_CONNECTION => Err(std::io::Error::other("reset").into()),
+                NEVER_ENDS => std::future::pending().await,
+                _ => Ok(calls.iter().map(|it| it * 2).collect()),
+            }
+        }
+    }
+
+    fn sizes(batches: &Batches<Double>) -> Vec<usize> {
+        batches.statement.0.lock().expect("no panic").clone()
+    }
+
+    #[tokio::test]
+    async fn waiting_calls_share_batches_and_get_their_own_answers() {
+        let batches = Batches::start(Double::default());
+        let answers = join_all((0..70).map(|it| batches.together(it))).await;
+        assert!(answers.into_iter().flatten().eq((0..140).step_by(2)));
+        assert_eq!(sizes(&batches), [64, 6]);
+    }
+
+    #[tokio::test]
+    async fn a_batch_that_may_have_committed_is_not_repeated() {
+        let batches = Batches::start(Double::default());
+        let answers = join_all([LOSES_THE_CONNECTION, 1].map(|it| batches.together(it))).await;
+        assert!(answers.iter().all(Result::is_err));
+        assert_eq!(sizes(&batches), [2]);
+    }
+
+    #[tokio::test]
+    async fn a_blocked_batch_does_not_block_the_next() {
+        let batches = Batches::start(Double::default());
+        let next = async {
+            while sizes(&batches).is_empty() {
+                tokio::task::yield_now().await;
+            }
+            batches.together(2).await
+        };
+        let answer = tokio::select! {
+            answer = batches.together(NEVER_ENDS) => answer,
+            answer = next => answer,
+        };
+        assert_eq!(answer.ok(), Some(4));
+    }
+}

@@ -1,0 +1,122 @@
+//! The two statements that take many calls: admission and settlement.
+
+use std::sync::Arc;
+
+use devart_kit::db::OneTrip;
+use rust_decimal::Decimal;
+use serde_json::{Value, json};
+use sqlx::PgPool;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::batches::Statement;
+use crate::chain::Chain;
+use crate::conversation::Conversation;
+use crate::ending::Ending;
+use crate::incoming::Call;
+use crate::request::ModelRequest;
+
+const BEGIN: &str = "select devart_private.begin_model_calls($1, $2, $3)";
+const FINISH: &str = "select devart_private.finish_model_calls($1, $2, $3, $4, $5, $6, $7, $8)";
+
+/// The SQLSTATE when other calls took the room of a rate limit first.
+const LOST_RACE: &str = "DV429";
+
+/// `begin_model_calls`.
+pub struct Begin {
+    pub pool: PgPool,
+    pub kinds: Arc<Value>,
+    pub hold_seconds: f64,
+}
+
+impl Begin {
+    /// An element of `p_requests`.
+    pub fn request(call: &Call, digest: Option<Uuid>, conversation: &Conversation) -> Value {
+        let (caller, request) = (&call.caller, &call.request);
+        json!({
+            "task_id": caller.task_id, "key_id": caller.key_id,
+            "secret": format!("\\x{}", hex::encode(caller.secret)),
+            "model": request.model, "route": request.route.name(), "streamed": request.streamed,
+            "digest": digest, "input_unit": request.input_unit,
+            "input_tokens": request.held_input_tokens(), "least_output": request.least_output,
+            "most_output": request.cap, "choices": request.choices, "tiers": request.tiers(),
+            "tags": call.tags, "conversation": conversation,
+        })
+    }
+}
+
+impl Statement for Begin {
+    const STAGE: &'static str = "admission";
+    type Call = Value;
+    /// `None`: `begin_model_call` must decide.
+    type Answer = Option<Value>;
+
+    async fn run(&self, calls: &[Value]) -> sqlx::Result<Vec<Self::Answer>> {
+        let verdicts = sqlx::query_scalar(BEGIN)
+            .bind(Json(calls))
+            .bind(&*self.kinds)
+            .bind(self.hold_seconds)
+            .fetch_one(OneTrip::Alone(&self.pool));
+        match verdicts.await {
+            Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some(LOST_RACE) => {
+                Ok(vec![None; calls.len()])
+            }
+            verdicts => verdicts,
+        }
+    }
+}
+
+/// `finish_model_calls`.
+pub struct Finish(pub PgPool);
+
+/// A call to settle and record.
+pub struct Ended {
+    pub call_id: Uuid,
+    pub request: Arc<ModelRequest>,
+    pub ending: Arc<Ending>,
+}
+
+impl Ended {
+    /// The bytes that are stored.
+    pub fn size(&self) -> usize {
+        let bodies = self.ending.response.iter().chain(&self.ending.stream);
+        self.request.size() + bodies.map(String::len).sum::<usize>()
+    }
+}
+
+impl Statement for Finish {
+    const STAGE: &'static str = "settlement";
+    type Call = Ended;
+    /// The cost.
+    type Answer = Option<Decimal>;
+
+    async fn run(&self, calls: &[Ended]) -> sqlx::Result<Vec<Self::Answer>> {
+        let chains: Vec<Chain> = calls
+            .iter()
+            .flat_map(|call| <[Chain; 2]>::from(call.request.chains()))
+            .collect();
+        let (mut ends, mut digests, mut parts) = (vec![], Vec::<Uuid>::new(), Vec::<&str>::new());
+        for chain in &chains {
+            digests.extend(&chain.digests);
+            parts.extend(chain.parts.iter().map(|part| &**part));
+            ends.push(digests.len() as i32);
+        }
+        sqlx::query_scalar(FINISH)
+            .bind(column(calls, |it| it.call_id))
+            .bind(column(calls, |it| {
+                it.ending.usage.as_ref().map(|usage| Json(&usage.units))
+            }))
+            .bind(column(calls, |it| Json(&*it.ending)))
+            .bind(ends)
+            .bind(digests)
+            .bind(parts)
+            .bind(column(calls, |it| it.ending.response.as_deref()))
+            .bind(column(calls, |it| it.ending.stream.as_deref()))
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+    }
+}
+
+fn column<'a, T>(calls: &'a [Ended], of: impl Fn(&'a Ended) -> T) -> Vec<T> {
+    calls.iter().map(of).collect()
+}
