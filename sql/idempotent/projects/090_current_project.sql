@@ -73,16 +73,25 @@ create or replace function devart.current_project()
 returns uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_caller uuid := devart.my_id();
-    v_name text := coalesce(
-        case when v_caller is not null then
-            current_setting('request.jwt.claims')::jsonb ->> 'devart_project' end,
-        nullif(current_setting('devart.project', true), ''),
-        nullif(current_setting('request.headers', true), '')::json ->> 'x-devart-project');
+    v_caller uuid;
+    v_name text;
     v_user_id uuid;
     v_own uuid;
     v_named uuid;
 begin
+    -- A shortcut for plain SQL clients: PL/pgSQL sets up each expression anew in each transaction.
+    if concat(
+        devart.my_id(), current_setting('devart.project', true),
+        current_setting('request.headers', true)) = ''
+    then
+        return devart.default_project();
+    end if;
+    v_caller := devart.my_id();
+    v_name := coalesce(
+        case when v_caller is not null then
+            current_setting('request.jwt.claims')::jsonb ->> 'devart_project' end,
+        nullif(current_setting('devart.project', true), ''),
+        nullif(current_setting('request.headers', true), '')::json ->> 'x-devart-project');
     if v_caller is not null then
         v_user_id := devart.my_user_id();
         if v_user_id is null then
