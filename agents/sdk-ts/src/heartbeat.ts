@@ -6,6 +6,9 @@ import type { Transport } from "./transport.js";
 
 const BEATS_PER_LEASE = 4;
 const TICK_SECONDS = 0.25;
+// The detail of a heartbeat may have 256 KiB.
+const MAX_LEASES = 5000;
+const SEARCH_GROUP = 100;
 // A late heartbeat is worth less than the next one.
 const ONE_ATTEMPT = { timeoutSeconds: 10, retrySeconds: 0 };
 
@@ -45,6 +48,16 @@ export class Heartbeat {
 
   async beat(): Promise<void> {
     const leases = [...this.#leases.keys()];
+    const suspects: Lease[] = [];
+    for (let start = 0; start === 0 || start < leases.length; start += MAX_LEASES) {
+      const group = leases.slice(start, start + MAX_LEASES);
+      if (!(await this.#extend(group))) suspects.push(...group);
+    }
+    await this.#findLost(suspects);
+  }
+
+  /** Sends one heartbeat, and returns whether it extended all of these leases. */
+  async #extend(leases: Lease[]): Promise<boolean> {
     // Naming the leases lets those of a crashed process with the same key expire.
     const lease_tokens = leases.map((lease) => lease.task.lease_token);
     const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens } };
@@ -55,8 +68,20 @@ export class Heartbeat {
       lease.stopReason = stop && (stop.reason ?? `stopped (${stop.scope})`);
     }
     if (response.stop) this.onStop();
-    if (response.leases_extended < leases.length) {
-      await Promise.all(leases.map((lease) => this.#endIfLost(lease)));
+    return response.leases_extended >= leases.length;
+  }
+
+  /** Among many leases, one heartbeat clears a whole group. Ends in time for the next beat. */
+  async #findLost(leases: Lease[]): Promise<void> {
+    const deadline = performance.now() + (this.#interval() * 1000) / 2;
+    const groups = Math.ceil(leases.length / SEARCH_GROUP);
+    // A random start, so that time does not always run out before the same group.
+    const first = Math.floor(Math.random() * groups);
+    for (let turn = 0; turn < groups && performance.now() < deadline; turn++) {
+      const start = ((first + turn) % groups) * SEARCH_GROUP;
+      const group = leases.slice(start, start + SEARCH_GROUP).filter((it) => !it.signal.aborted);
+      if (group.length === 0 || (groups > 1 && (await this.#extend(group)))) continue;
+      await Promise.all(group.map((lease) => this.#endIfLost(lease)));
     }
   }
 

@@ -1,4 +1,5 @@
 // Turns a handler's result or error into the request that ends its attempt, and delivers it.
+import type { Completions } from "./completions.js";
 import {
   ApiError,
   hasStatus,
@@ -49,25 +50,35 @@ function failure(error: unknown, retryable: boolean, delay?: number): Outcome {
 }
 
 /** Reports an outcome. A result that cannot be stored fails the task permanently. */
-export async function report(lease: Lease, outcome: Outcome, logger: Logger): Promise<void> {
+export async function report(
+  lease: Lease,
+  outcome: Outcome,
+  completions: Completions,
+  logger: Logger,
+): Promise<void> {
   try {
-    await deliver(lease, outcome, logger);
+    await deliver(lease, outcome, completions, logger);
   } catch (error) {
     if (outcome.action !== "status" || hasStatus(error, 401)) throw error;
     const message = `the handler's result was not accepted: ${String(error)}`;
     logger.warn(`task ${lease.task.task_id} failed: ${message}`);
-    await deliver(lease, failure(message, false), logger);
+    await deliver(lease, failure(message, false), completions, logger);
   }
 }
 
 /** Retries until the API has the outcome or the lease has ended. */
-async function deliver(lease: Lease, { action, body }: Outcome, logger: Logger): Promise<void> {
+async function deliver(
+  lease: Lease,
+  { action, body }: Outcome,
+  completions: Completions,
+  logger: Logger,
+): Promise<void> {
   const { task_id, lease_token } = lease.task;
-  // Completing twice is accepted. The other outcomes need a key to find their first response.
-  const idempotencyKey = action === "status" ? undefined : `${action}-${lease_token}`;
   while (!lease.signal.aborted) {
     try {
-      await lease.send(action, body, { idempotencyKey });
+      // Completing twice is accepted. The other outcomes need a key to find their first response.
+      if (action === "status") await completions.complete(lease, body.result);
+      else await lease.send(action, body, { idempotencyKey: `${action}-${lease_token}` });
       return;
     } catch (error) {
       if (isLeaseGone(error)) {

@@ -1,3 +1,4 @@
+import { Completions } from "./completions.js";
 import { loadContext, withContext } from "./context.js";
 import { ApiError, hasStatus, TaskFailed, TaskStopped, TaskWaits } from "./errors.js";
 import { gatewayRefusal } from "./gateway.js";
@@ -36,6 +37,7 @@ const STALE_KEY =
 export class Worker<Payload> {
   readonly #options: Required<RunOptions>;
   readonly #heartbeat: Heartbeat;
+  readonly #completions: Completions;
   readonly #running = new Set<Lease>();
   readonly #releases: Promise<void>[] = [];
   readonly #stopping = new AbortController();
@@ -57,6 +59,7 @@ export class Worker<Payload> {
       heartbeatSeconds: positive("heartbeatSeconds", options.heartbeatSeconds) ?? 15,
       handleSignals: options.handleSignals ?? true,
     };
+    this.#completions = new Completions(api);
     this.#heartbeat = new Heartbeat(api, this.#options.heartbeatSeconds, logger, (error) => {
       if (!error && !this.#isStopping()) logger.warn("this agent was deactivated, stopping");
       this.#failure ??= error;
@@ -164,7 +167,7 @@ export class Worker<Payload> {
       // A stop does not always keep the task from being claimed again at once.
       if (outcome.action === "release") await sleep(backoff(4), this.#stopping.signal);
       await lease.logs.flush();
-      await report(lease, outcome, this.logger);
+      await report(lease, outcome, this.#completions, this.logger);
     } catch (error) {
       this.logger.warn(`could not report task ${id}, its lease will expire: ${String(error)}`);
     } finally {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import dataclasses
 import functools
 import math
 import os
@@ -35,6 +36,7 @@ from devart._steps.approvals import Approvals
 from devart._steps.durable import Durable
 from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
+from devart._transport.completions import Completions
 from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience, Transport
 from devart._worker.at_work import begin_to_consume, end_to_consume, of_agent, others_who_consume
@@ -56,6 +58,8 @@ _HEARTBEAT_PATIENCE = Patience(answer_seconds=10.0, retry_seconds=0.0)
 _LEAVING_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=5.0)
 # Whoever connects to a broker tries again by itself.
 _LOGIN_PATIENCE = Patience(answer_seconds=5.0, retry_seconds=0.0)
+# The detail of a heartbeat may have 256 KiB.
+_MAX_HEARTBEAT_LEASES = 5_000
 _MAX_ERROR_CHARACTERS = 10_000
 _MAX_TIMEOUT_SECONDS = 2_592_000
 _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
@@ -101,6 +105,7 @@ class Client(
         self._agent_id: str | None = None
         # By process: what ran before a fork runs in the other one.
         self._workers: dict[int, Worker] = {}
+        self._completions: dict[int, Completions] = {}
         self._at_work = of_agent(api_url, api_key)
         self._closing = False
 
@@ -287,6 +292,8 @@ class Client(
     def complete(self, task: Task, result: object = None) -> TaskState:
         """Complete a task with a JSON-serializable result; see `json_form`.
 
+        Concurrent calls share a request.
+
         Raises:
             LeaseLost: the task's lease was lost, and the result was not stored.
             TypeError, ValueError: `result` is not JSON serializable.
@@ -318,9 +325,23 @@ class Client(
             body["result"] = marked(self.json_form(result, "result"))
         if error is not None:
             body["error"] = _error_text(error)
+        elif status == "DONE":
+            return self._complete_with_others(task, body)
         # Ending twice is refused but for DONE; the key makes a repetition find the first answer.
         headers = None if status == "DONE" else {"Idempotency-Key": f"status-{task.lease_token}"}
         return self._report_end(task, "PUT", "status", body, headers)
+
+    def _complete_with_others(self, task: Task, body: dict[str, Any]) -> TaskState:
+        process = os.getpid()
+        if process not in self._completions:
+            self._completions.setdefault(process, Completions(self._newer_api))
+        item = {"task_id": task.id, "lease_token": task.lease_token, "result": body.get("result")}
+        alone = functools.partial(self._report, task.id, "PUT", "status", body)
+        with self._in_use():
+            buffers.flush_before("/status", body)
+            state = self._completions[process].complete(item, self._call, alone)
+        task.reported = True
+        return state
 
     def report_failure(
         self, task: Task, error: str, retryable: bool = True, retry_after: float | None = None
@@ -499,8 +520,17 @@ class Client(
         """
         body = dict(detail or {})
         body.pop("lease_tokens", None)
-        if tasks is not None:
-            body["lease_tokens"] = [_token(task, "each item in tasks") for task in tasks]
+        if tasks is None:
+            return self._send_heartbeat(body)
+        tokens = [_token(task, "each item in tasks") for task in tasks]
+        extended = 0
+        for start in range(0, max(len(tokens), 1), _MAX_HEARTBEAT_LEASES):
+            body["lease_tokens"] = marked(tokens[start : start + _MAX_HEARTBEAT_LEASES])
+            answer = self._send_heartbeat(body)
+            extended += answer.leases_extended
+        return dataclasses.replace(answer, leases_extended=extended)
+
+    def _send_heartbeat(self, body: dict[str, Any]) -> HeartbeatAnswer:
         answer = self._call("PUT", "/api/agents/heartbeat", {"detail": body}, _HEARTBEAT_PATIENCE)
         return read_answer(HeartbeatAnswer.from_json, answer)
 

@@ -31,6 +31,7 @@ _BEATS_PER_LEASE = 3
 _MIN_PAUSE_SECONDS = 1.0
 _MIN_INTERVAL_SECONDS = 0.01
 _MIN_LEASE_SECONDS = 60
+_SEARCH_GROUP = 100
 
 
 class Heartbeat:
@@ -70,8 +71,8 @@ class Heartbeat:
         self._on_stop = on_stop or (lambda: None)
         self._on_answer = on_answer or (lambda _: None)
         self._pauses: dict[Task, float] = {}
-        # Below a helper that holds its task, another may do so.
-        self._holds: dict[Task, int] = {}
+        # By task id, an entry for each hold: below a helper that holds its task, another may do so.
+        self._holds: dict[str, list[Task]] = {}
         self._lock = threading.Lock()
         self._told_of_held_interpreter = False
         self._ended = threading.Event()
@@ -108,8 +109,9 @@ class Heartbeat:
         """
         left = (task.lease_expires_at - datetime.now(timezone.utc)).total_seconds()
         with self._lock:
-            earlier = [held for held in self._pauses if held.id == task.id and held is not task]
-            self._holds[task] = self._holds.get(task, 0) + 1
+            holds = self._holds.setdefault(task.id, [])
+            earlier = [held for held in holds if held is not task]
+            holds.append(task)
             self._pauses[task] = max(left / _BEATS_PER_LEASE, _MIN_PAUSE_SECONDS)
         try:
             # Without the lock: this calls what others gave.
@@ -118,9 +120,11 @@ class Heartbeat:
             yield
         finally:
             with self._lock:
-                self._holds[task] -= 1
-                if self._holds[task] == 0:
-                    del self._holds[task], self._pauses[task]
+                holds.remove(task)
+                if task not in holds:
+                    del self._pauses[task]
+                if not holds:
+                    del self._holds[task.id]
 
     def held(self) -> list[Task]:
         """Return the tasks whose leases are being extended."""
@@ -198,6 +202,18 @@ class Heartbeat:
             self.stop_requested.set()
             _call("on_stop", self._on_stop)
 
+    def _suspects(self, tasks: list[Task], give_up_at: float) -> Iterator[Task]:
+        """Yield the tasks that may be lost. Among many, one heartbeat clears a whole group."""
+        for start in range(0, len(tasks), _SEARCH_GROUP):
+            if time.monotonic() > give_up_at:
+                return
+            group = [task for task in tasks[start : start + _SEARCH_GROUP] if not task.reported]
+            if group and len(tasks) > _SEARCH_GROUP:
+                with contextlib.suppress(DevartError):
+                    if self._client.heartbeat(self._detail, group).leases_extended == len(group):
+                        continue
+            yield from (task for task in group if not task.reported)
+
     def _find_lost(self, tasks: list[Task]) -> None:
         """Ask for each task by itself; one that was finished meanwhile has no lease to lose.
 
@@ -209,7 +225,7 @@ class Heartbeat:
         # An extension also shortens, and must not end a lease before the next heartbeats.
         seconds = min(max(_MIN_LEASE_SECONDS, math.ceil(_BEATS_PER_LEASE * pause)), 86_400)
         # In another order each time, so that no task is always the one for which no time was left.
-        for task in random.sample(tasks, len(tasks)):
+        for task in self._suspects(random.sample(tasks, len(tasks)), give_up_at):
             if time.monotonic() > give_up_at:
                 return
             try:
