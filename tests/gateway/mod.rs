@@ -1,6 +1,7 @@
 //! The model gateway, with the mock provider behind it.
 
 mod bad_input;
+mod batch_callers;
 mod batches;
 mod billing;
 mod budgets;
