@@ -158,49 +158,54 @@ begin
 end
 $$;
 
--- Replaces a call's estimate by its usage, which is null if the provider served nothing. A caller
--- gets the request back if the provider was at fault, so that a failover counts once.
-create or replace function devart_private.end_limited_call(
-    p_call_id uuid, p_usage jsonb, p_status_code int default null
+-- Replaces each call's estimate by its usage, which is null if the provider served nothing. A
+-- caller gets the request back if the provider was at fault, so that a failover counts once. The
+-- arguments are those of finish_model_calls.
+create or replace function devart_private.end_limited_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[] default null
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_ids uuid[] := array(
-        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = p_call_id);
-    v_is_returned boolean;
-    v_output numeric;
-    v_other numeric;
-    v_excess bigint;
-    v_call record;
+        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = any (p_ids));
+    v_second record;
 begin
     if v_ids = '{}' then
         return;
     end if;
-    v_is_returned := p_usage is null
-        and coalesce(p_status_code = 429 or p_status_code >= 500, true);
-    select sum(u.value::numeric) filter (where u.key = 'output_token'),
-        coalesce(sum(u.value::numeric) filter (where u.key <> 'output_token'), 0)
-    into v_output, v_other
-    -- Audio tokens are part of the input and output.
-    from jsonb_each_text(p_usage - 'audio_token') u where u.key like '%token';
     perform from devart_private.rate_limits l where l.id = any (v_ids)
     order by l.id for no key update;
-    for v_call in
-        delete from devart_private.rate_limit_calls c using devart_private.rate_limits l
-        where c.call_id = p_call_id and l.id = c.limit_id
-        returning c.*, l.scope
+    -- All are deleted first, since add_rate_usage forgets calls whose hold is closed.
+    for v_second in
+        with ended as (
+            delete from devart_private.rate_limit_calls c where c.call_id = any (p_ids)
+            returning c.*, p_usages[array_position(p_ids, c.call_id)] as usage,
+                (p_results[array_position(p_ids, c.call_id)] ->> 'status_code')::int as status
+        )
+        select e.limit_id, e.counted_until, sum(greatest(t.used - e.tokens, 0))::bigint as excess,
+            sum(greatest(e.tokens - t.used, 0)) as unused,
+            count(*) filter (
+                where e.usage is null and coalesce(e.status = 429 or e.status >= 500, true) and (
+                    select l.scope <> 'deployment' from devart_private.rate_limits l
+                    where l.id = e.limit_id)) as returned
+        from ended e cross join lateral (
+            select case when e.usage is null then 0 else least(
+                coalesce(sum(u.value::numeric), 0)
+                    + greatest((e.usage ->> 'output_token')::numeric, e.least_output), 1e12) end
+            -- Audio tokens are part of the input and output.
+            from jsonb_each_text(e.usage - 'audio_token' - 'output_token') u
+            where u.key like '%token') as t (used)
+        group by e.limit_id, e.counted_until
     loop
-        v_excess := case when p_usage is null then 0
-            else least(v_other + greatest(v_output, v_call.least_output), 1e12) end - v_call.tokens;
-        if v_excess > 0 then
-            perform devart_private.add_rate_usage(v_call.limit_id, 0, v_excess);
-        elsif v_excess < 0 or v_is_returned then
+        if v_second.excess > 0 then
+            perform devart_private.add_rate_usage(v_second.limit_id, 0, v_second.excess);
+        end if;
+        if v_second.unused > 0 or v_second.returned > 0 then
             update devart_private.rate_limit_usage u
-            set tokens = u.tokens + v_excess,
-                requests = u.requests - (v_is_returned and v_call.scope <> 'deployment')::int
-            where u.limit_id = v_call.limit_id and u.counted_until = v_call.counted_until;
+            set tokens = u.tokens - v_second.unused, requests = u.requests - v_second.returned
+            where u.limit_id = v_second.limit_id and u.counted_until = v_second.counted_until;
         end if;
     end loop;
 end

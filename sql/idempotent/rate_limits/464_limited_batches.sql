@@ -72,22 +72,3 @@ begin
     from unnest(p_plans) p where p.limit_ids <> '{}';
 end
 $$;
-
--- end_limited_call for each call that has a limit. The arguments are those of finish_model_calls.
-create or replace function devart_private.end_limited_calls(
-    p_ids uuid[], p_usages jsonb[], p_results jsonb[]
-)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_limit_ids constant uuid[] := array(
-        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = any (p_ids));
-begin
-    if v_limit_ids <> '{}' then
-        perform from devart_private.rate_limits l where l.id = any (v_limit_ids)
-        order by l.id for no key update;
-        perform devart_private.end_limited_call(c.id, c.usage, (c.result ->> 'status_code')::int)
-        from unnest(p_ids, p_usages, p_results) as c (id, usage, result);
-    end if;
-end
-$$;

@@ -34,7 +34,7 @@ begin
     end if;
     perform from devart.tasks t where t.id = v_call.task_id for no key update;
     v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
-    perform devart_private.end_limited_call(p_id, '{}');
+    perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
     update devart.tool_calls c
     -- A call that can safely run again needs no user, so its error is replayed like any other.
     set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
