@@ -569,6 +569,14 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'settle_model_call_wrapper';
 
+CREATE  FUNCTION devart_private."settle_model_calls"(
+	"hold_ids" uuid[], /* Vec < Uuid > */
+	"usages" jsonb[] /* Vec < Option < RawJsonb > > */
+) RETURNS jsonb[] /* Result < Vec < JsonB > , ErrorReport > */
+STRICT VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'settle_model_calls_wrapper';
+
 CREATE  FUNCTION devart_private."split_document"(
 	"content" TEXT /* & str */
 ) RETURNS TABLE (
@@ -578,6 +586,30 @@ CREATE  FUNCTION devart_private."split_document"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'split_document_wrapper';
+
+CREATE  FUNCTION devart_private."take_for_model_calls"(
+	"service_ids" uuid[], /* Vec < Uuid > */
+	"project_ids" uuid[], /* Vec < Uuid > */
+	"agent_ids" uuid[], /* Vec < Option < Uuid > > */
+	"key_ids" uuid[], /* Vec < Option < Uuid > > */
+	"task_ids" uuid[], /* Vec < Option < Uuid > > */
+	"input_units" TEXT[], /* Vec < String > */
+	"input_tokens" bigint[], /* Vec < i64 > */
+	"output_caps" INT[], /* Vec < Option < i32 > > */
+	"choices" INT[], /* Vec < i32 > */
+	"call_prices" jsonb[] /* Vec < Option < JsonB > > */
+) RETURNS TABLE (
+	"place" INT,  /* i32 */
+	"amount_usd" NUMERIC,  /* AnyNumeric */
+	"usage" jsonb,  /* Option < JsonB > */
+	"prices" jsonb,  /* JsonB */
+	"window_id" uuid,  /* Uuid */
+	"budget_ids" uuid[],  /* Vec < Uuid > */
+	"budget_window_ids" uuid[]  /* Vec < Uuid > */
+)
+STRICT VOLATILE PARALLEL UNSAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'take_for_model_calls_wrapper';
 
 CREATE  FUNCTION devart_private."take_lock"(
 	"number" bigint /* i64 */
