@@ -4,10 +4,12 @@
 create or replace function devart_private.pin_digest(
     p_model_id uuid, p_owner_id uuid, p_digest uuid
 )
-returns uuid language sql immutable strict
+returns uuid language plpgsql immutable strict
 set search_path = pg_catalog, pg_temp as $$
-    select left(encode(sha256(
-        uuid_send(p_model_id) || uuid_send(p_owner_id) || uuid_send(p_digest)), 'hex'), 32)::uuid
+begin
+    return left(encode(sha256(
+        uuid_send(p_model_id) || uuid_send(p_owner_id) || uuid_send(p_digest)), 'hex'), 32)::uuid;
+end
 $$;
 
 create or replace function devart_private.pinned_deployment(p_digest uuid)

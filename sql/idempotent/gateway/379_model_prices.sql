@@ -3,29 +3,39 @@
 -- The catalog's entry for a model, also under its name without a date or -latest. Without a
 -- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
 create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
-returns devart.model_catalog language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select c from devart.model_catalog c
-    where c.model in (
-            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
-            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-            regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
-      and (c.provider = p_provider
-           or p_provider is null and c.provider in ('openai', 'anthropic')
-           or split_part(p_provider, '_', 1) = 'azure'
-              and c.provider in ('azure', 'openai', 'anthropic'))
-    order by c.provider = p_provider desc, c.provider = 'azure' desc, c.model = p_upstream desc,
-        c.provider
-    limit 1
+returns devart.model_catalog language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_names constant text[] := array[
+        p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+        -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+        regexp_replace(p_upstream, '-[0-9]{8}$', '-0')];
+    v_providers constant text[] := case
+        when p_provider is null then '{openai,anthropic}'
+        when split_part(p_provider, '_', 1) = 'azure'
+            then array[p_provider, 'azure', 'openai', 'anthropic']
+        else array[p_provider] end;
+begin
+    return (
+        select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
+            lateral (
+                select c as entry from devart.model_catalog c
+                where c.provider = p.provider and c.model = n.model limit 1) e
+        order by p.provider = p_provider desc, p.provider = 'azure' desc,
+            n.model = p_upstream desc, p.provider, n.model
+        limit 1);
+end
 $$;
 
 -- Whether a name matches a pattern, in which * stands for any text.
 create or replace function devart_private.matches_model_pattern(p_name text, p_pattern text)
-returns boolean language sql immutable
+returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select p_name like
+begin
+    return p_name like
         replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
-        escape '!'
+        escape '!';
+end
 $$;
 
 -- Whether a gateway key's list of models or tools includes a name. Null includes all.
@@ -80,10 +90,12 @@ create or replace function devart_private.listed_prices(p_entry devart.model_cat
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language sql immutable rows 6
+language plpgsql immutable rows 6
 set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
     select u.place, u.unit, round(u.listed * 1e-6, 12),
-        case when u.tier > u.listed then p_entry.tier_tokens end,
+        case when u.tier > u.listed then p_entry.tier_tokens::numeric end,
         case when u.tier > u.listed then round(u.tier * 1e-6, 12) end,
         case u.unit when 'web_search' then 1e3 else 1e6 end
     from unnest(
@@ -92,15 +104,19 @@ set search_path = pg_catalog, pg_temp as $$
         array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
               p_entry.cache_write_price, p_entry.cache_write_1h_price,
               p_entry.web_search_price * 1000],
-        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
+        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place);
+end
 $$;
 
 create or replace function devart_private.current_prices(p_service_id uuid)
-returns setof devart.service_prices language sql rows 6
+returns setof devart.service_prices language plpgsql rows 6
 set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
     select p.* from devart.service_prices p
     where p.service_id = p_service_id and p.effective_from <= clock_timestamp()
-      and coalesce(p.effective_to > clock_timestamp(), true)
+      and coalesce(p.effective_to > clock_timestamp(), true);
+end
 $$;
 
 -- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)

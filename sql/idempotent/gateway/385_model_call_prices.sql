@@ -3,19 +3,24 @@
 
 -- The prices of a call to p_upstream. For a pattern these are the catalog's, and any overrides.
 create or replace function devart_private.model_call_prices(p_model_id uuid, p_upstream text)
-returns jsonb language sql
+returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce((
-        select jsonb_object_agg(
-            l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
-        from devart_private.listed_prices(devart_private.catalog_entry(m.provider, p_upstream)) l
-        where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
-        select jsonb_object_agg(p.unit, devart_private.price_json(
-            p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
-        from devart_private.current_prices(m.id) p
-        where (p_upstream <> m.upstream
-               and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true), '{}')
-    from devart.models m where m.id = p_model_id
+begin
+    return (
+        select coalesce((
+            select jsonb_object_agg(
+                l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+            from devart_private.listed_prices(
+                devart_private.catalog_entry(m.provider, p_upstream)) l
+            where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
+            select jsonb_object_agg(p.unit, devart_private.price_json(
+                p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
+            from devart_private.current_prices(m.id) p
+            where (p_upstream <> m.upstream
+                   and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true
+        ), '{}')
+        from devart.models m where m.id = p_model_id);
+end
 $$;
 
 -- A model as it serves the name p_asked: a pattern with the upstream name and the output limit of
