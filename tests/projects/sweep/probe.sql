@@ -17,6 +17,9 @@ insert into devart.project_members (project_id, user_id, role) table moved;
 -- Topics belong to the installation. The first webhook of any project enables its topic.
 select devart_private.enable_topic(t) from unnest('{github.redelivery,notify.webhook}'::text[]) t;
 
+-- The lease of A's task must outlast the sweep, however slow the machine is.
+select devart.set_setting('lease_seconds', '3600');
+
 create schema sweep;
 create table sweep.own (agent_id uuid, id uuid, lease_token uuid);
 create table sweep.statements (target text, statement text, is_volatile boolean);
