@@ -154,6 +154,17 @@ export interface components {
              */
             wait_seconds?: number;
         };
+        /** @description The status DONE, or the problem that kept the task from being completed. */
+        CompletionOutcome: {
+            problem?: components["schemas"]["Problem"] | null;
+            status?: components["schemas"]["TaskStatus"] | null;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description The outcome of each completion, in the order of the request. */
+        CompletionOutcomes: {
+            items: components["schemas"]["CompletionOutcome"][];
+        };
         /** @description What an event did. */
         EmittedEvent: {
             /** @description False: there was one under this name and key, and this one changes nothing. */
@@ -501,6 +512,19 @@ export interface components {
             wake?: unknown;
             /** Format: uuid */
             workflow_run_id?: string | null;
+        };
+        /** @description A task to mark DONE. */
+        TaskCompletion: {
+            /** Format: uuid */
+            lease_token: string;
+            /** @description At most 256 KiB, and readable as a task's payload must be. */
+            result?: unknown;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description Tasks to mark DONE. */
+        TaskCompletions: {
+            items: components["schemas"]["TaskCompletion"][];
         };
         /**
          * @description How urgent a task is, in the order in which tasks are claimed.

@@ -7293,6 +7293,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/complete": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Complete several tasks */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["TaskCompletions"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["CompletionOutcomes"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/counts": {
         parameters: {
             query?: never;
@@ -10383,6 +10422,17 @@ export interface components {
             is_truncated: boolean;
             stderr: string;
             stdout: string;
+        };
+        /** @description The status DONE, or the problem that kept the task from being completed. */
+        CompletionOutcome: {
+            problem: components["schemas"]["Problem"] | null;
+            status: components["schemas"]["TaskStatus"] | null;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description The outcome of each completion, in the order of the request. */
+        CompletionOutcomes: {
+            items: components["schemas"]["CompletionOutcome"][];
         };
         /** @description The state of a task's concurrency key. */
         Concurrency: {
@@ -13705,7 +13755,7 @@ export interface components {
              * @description The request field that caused the error, if there is one.
              * @example title
              */
-            field?: string | null;
+            field: string | null;
             /**
              * Format: int32
              * @example 422
@@ -14845,6 +14895,19 @@ export interface components {
             /** Format: int32 */
             timeout_seconds?: number | null;
             title?: string | null;
+        };
+        /** @description A task to mark DONE. */
+        TaskCompletion: {
+            /** Format: uuid */
+            lease_token: string;
+            /** @description At most 256 KiB, and readable as a task's payload must be. */
+            result?: unknown;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description Tasks to mark DONE. */
+        TaskCompletions: {
+            items: components["schemas"]["TaskCompletion"][];
         };
         /** @description What a task has cost. */
         TaskCosts: {
