@@ -331,15 +331,18 @@ class Client(
         headers = None if status == "DONE" else {"Idempotency-Key": f"status-{task.lease_token}"}
         return self._report_end(task, "PUT", "status", body, headers)
 
-    def _complete_with_others(self, task: Task, body: dict[str, Any]) -> TaskState:
+    def _own_completions(self) -> Completions:
         process = os.getpid()
         if process not in self._completions:
             self._completions.setdefault(process, Completions(self._newer_api))
+        return self._completions[process]
+
+    def _complete_with_others(self, task: Task, body: dict[str, Any]) -> TaskState:
         item = {"task_id": task.id, "lease_token": task.lease_token, "result": body.get("result")}
         alone = functools.partial(self._report, task.id, "PUT", "status", body)
         with self._in_use():
             buffers.flush_before("/status", body)
-            state = self._completions[process].complete(item, self._call, alone)
+            state = self._own_completions().complete(item, self._call, alone)
         task.reported = True
         return state
 
@@ -600,6 +603,7 @@ class Client(
             heartbeat_seconds=heartbeat_seconds,
             read_payload=read_payload,
             loop=loop,
+            _gathering=self._own_completions().gathering,
         )
         # Looked for and noted in one: two threads may come at the same time.
         if self._workers.setdefault(os.getpid(), worker) is not worker:

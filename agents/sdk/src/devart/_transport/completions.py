@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any
 
 from devart._core import exact_json
@@ -53,6 +54,17 @@ class Completions:
         self._lock = threading.Lock()
         self._last: _Batch | None = None
         self._unsupported_until = 0.0
+        self._gathered = threading.Event()
+        self._gathered.set()
+
+    @contextmanager
+    def gathering(self) -> Iterator[None]:
+        """Keep batches open while the worker starts the tasks of one claim."""
+        gathered = self._gathered = threading.Event()
+        try:
+            yield
+        finally:
+            gathered.set()
 
     def complete(
         self, item: dict[str, Any], call: Call, alone: Callable[[], TaskState]
@@ -84,8 +96,10 @@ class Completions:
         return _DONE if position in batch.completed else alone()
 
     def _close(self, batch: _Batch, previous: _Batch | None) -> None:
+        deadline = time.monotonic() + _MAX_WAIT_SECONDS
         if previous is not None:
             previous.ended.wait(_MAX_WAIT_SECONDS)
+        self._gathered.wait(max(deadline - time.monotonic(), 0))
         with self._lock:
             batch.is_open = False
 

@@ -8,7 +8,7 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from datetime import datetime, timezone
 from queue import Empty, SimpleQueue
 from typing import Any
@@ -90,6 +90,7 @@ class Worker:
         heartbeat_seconds: float,
         read_payload: Callable[[Any], Any] | None = None,
         loop: asyncio.AbstractEventLoop | None = None,
+        _gathering: Callable[[], AbstractContextManager[object]] = nullcontext,
     ) -> None:
         arguments.function("handler", handler)
         if read_payload is not None:
@@ -103,6 +104,7 @@ class Worker:
         self._runner = HandlerRunner(handler, loop)
         self._read_payload = read_payload
         self._source = source
+        self._gathering = _gathering
         self._heartbeat = Heartbeat(
             client, interval_seconds=heartbeat_seconds, on_stop=self.stop, on_answer=source.notice
         )
@@ -251,8 +253,10 @@ class Worker:
         """Take tasks for `room` slots that were taken, and free those that no task came for."""
         begun = 0
         try:
-            for task in self._take(room):
-                begun += self._begin(task)
+            tasks = self._take(room)
+            with self._gathering() if len(tasks) > 1 else nullcontext():
+                for task in tasks:
+                    begun += self._begin(task)
         finally:
             self._release_slots(room - begun)
 
