@@ -21,6 +21,7 @@ mod in_flight;
 mod incoming;
 mod key_file;
 mod observe;
+pub mod process;
 pub mod providers;
 mod refusal;
 mod relay;

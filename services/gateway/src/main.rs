@@ -1,23 +1,5 @@
 //! The `devart-gateway` process.
 
-use clap::Parser;
-use devart_gateway::config::Config;
-use devart_gateway::providers::Providers;
-use devart_kit::http_client::install_ring;
-use devart_kit::{memory, shutdown, telemetry};
-
-#[tokio::main]
-async fn main() -> anyhow::Result<()> {
-    memory::give_big_blocks_back();
-    install_ring();
-    let mut config = Config::parse();
-    // rmcp logs the URLs and messages of tool servers, which may hold credentials.
-    config.telemetry.log_filter = match config.telemetry.log_filter.trim() {
-        "" => "info,rmcp=off".to_owned(),
-        filter => format!("{filter},rmcp=off"),
-    };
-    telemetry::init_logs(&config.telemetry)?;
-    let metrics = telemetry::init_metrics()?;
-    let providers = Providers::from_environment(&config)?;
-    devart_gateway::serve(config, providers, metrics, shutdown::on_signal()?).await
+fn main() -> anyhow::Result<()> {
+    devart_gateway::process::main()
 }

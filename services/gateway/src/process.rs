@@ -1,0 +1,25 @@
+//! The entry point. In `main.rs`, it would compile the library's generic code a second time.
+
+use clap::Parser;
+use devart_kit::http_client::install_ring;
+use devart_kit::{memory, shutdown, telemetry};
+
+use crate::config::Config;
+use crate::providers::Providers;
+
+/// Runs the gateway until a signal stops it.
+#[tokio::main]
+pub async fn main() -> anyhow::Result<()> {
+    memory::give_big_blocks_back();
+    install_ring();
+    let mut config = Config::parse();
+    // rmcp logs the URLs and messages of tool servers, which may hold credentials.
+    config.telemetry.log_filter = match config.telemetry.log_filter.trim() {
+        "" => "info,rmcp=off".to_owned(),
+        filter => format!("{filter},rmcp=off"),
+    };
+    telemetry::init_logs(&config.telemetry)?;
+    let metrics = telemetry::init_metrics()?;
+    let providers = Providers::from_environment(&config)?;
+    crate::serve(config, providers, metrics, shutdown::on_signal()?).await
+}
