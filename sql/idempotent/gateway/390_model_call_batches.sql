@@ -79,7 +79,8 @@ create or replace function devart_private.begin_model_calls(
     p_requests jsonb, p_kinds jsonb, p_hold_seconds float8
 )
 returns jsonb[] language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_count constant int := jsonb_array_length(p_requests);
     v_has_limits constant boolean := exists (select from devart_private.rate_limits);

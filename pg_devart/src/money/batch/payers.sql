@@ -7,6 +7,6 @@ select p.payer_id, p.task_id,
     array(
         select unnest(array[h.service_id, coalesce(h.delegated_from, h.service_id)])
         from devart.holds h
-        where h.task_id = p.task_id and h.status = 'HELD' and h.follows_lease
-          and h.dispatched is not true)
+        where p.task_id is not null and h.task_id = p.task_id and h.status = 'HELD'
+          and h.follows_lease and h.dispatched is not true)
 from (select distinct * from unnest($1, $2, $3)) as p (project_id, payer_id, task_id)
