@@ -6762,6 +6762,36 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0707_rate_limits.sql', 'b281018d5268bce5be910ff63faf913ee59082b5684b5f36a730f0be5e62239a');
 commit;
 
+-- ---- sql/incremental/0710_planned_calls.sql ----
+
+begin;
+-- A model call of a batch that is authenticated and routed, and has no hold yet.
+
+set local role devart_owner;
+
+create type devart_private.planned_call as (
+    -- Its position in the batch, from 1.
+    place int,
+    -- Its row, and the gateway's answer, if it is admitted.
+    call devart.model_calls,
+    verdict jsonb,
+    -- What to hold money for.
+    input_unit text,
+    input_tokens bigint,
+    held_output int,
+    choices int,
+    -- The prices of the hold's amount, and those to pin on it. Null: the model's own.
+    held_prices jsonb,
+    pinned_prices jsonb,
+    -- Its rate limits, and the output tokens that a caller's and a deployment's limit count.
+    limit_ids uuid[],
+    asked_output bigint,
+    sent_output bigint
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0710_planned_calls.sql', '8e1e345594486ab64ce35ce291571792fcb770a57a00b7e168136573cc7ba60f');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -6840,16 +6870,25 @@ create or replace function devart.current_project()
 returns uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_caller uuid := devart.my_id();
-    v_name text := coalesce(
-        case when v_caller is not null then
-            current_setting('request.jwt.claims')::jsonb ->> 'devart_project' end,
-        nullif(current_setting('devart.project', true), ''),
-        nullif(current_setting('request.headers', true), '')::json ->> 'x-devart-project');
+    v_caller uuid;
+    v_name text;
     v_user_id uuid;
     v_own uuid;
     v_named uuid;
 begin
+    -- A shortcut for plain SQL clients: PL/pgSQL sets up each expression anew in each transaction.
+    if concat(
+        devart.my_id(), current_setting('devart.project', true),
+        current_setting('request.headers', true)) = ''
+    then
+        return devart.default_project();
+    end if;
+    v_caller := devart.my_id();
+    v_name := coalesce(
+        case when v_caller is not null then
+            current_setting('request.jwt.claims')::jsonb ->> 'devart_project' end,
+        nullif(current_setting('devart.project', true), ''),
+        nullif(current_setting('request.headers', true), '')::json ->> 'x-devart-project');
     if v_caller is not null then
         v_user_id := devart.my_user_id();
         if v_user_id is null then
@@ -9354,7 +9393,41 @@ begin
 end
 $$;
 
--- Errors: 22023, 23505 the name is taken, 42501.
+-- Drops the indexes that keep "on conflict (name)" working until there is a second project.
+--
+-- That needs exclusive locks on three tables, which other transactions use in any order. To avoid a
+-- deadlock, an attempt waits only for its first lock. If another table is in use, it releases its
+-- locks, and the next attempt starts with that table. Errors: 55000 the tables stayed in use.
+create or replace function devart_private.drop_single_project_indexes()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '250ms' as $$
+declare
+    v_table text := 'agents';
+    v_until timestamptz := clock_timestamp() + least(
+        interval '1 minute', nullif(current_setting('statement_timeout')::interval, '0') / 2);
+begin
+    while to_regclass('devart.agents_single_project_idx') is not null loop
+        begin
+            execute format('lock table devart.%I', v_table);
+            foreach v_table in array array['agents', 'schedules', 'workflows'] loop
+                execute format('lock table devart.%I nowait', v_table);
+            end loop;
+            drop index if exists devart.agents_single_project_idx,
+                devart.schedules_single_project_idx, devart.workflows_single_project_idx;
+        exception when lock_not_available or deadlock_detected then
+            if clock_timestamp() > v_until then
+                perform devart_private.refuse_argument('name', format(
+                    'Creating the second project needs a brief lock on devart.%s, which is in use. '
+                    'Try again when any backup or long transaction has finished.', v_table),
+                    '55000');
+            end if;
+            perform pg_sleep(random() / 5);
+        end;
+    end loop;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 a table stayed in use.
 create or replace function devart.create_project(name text)
 returns devart.projects language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -9373,11 +9446,7 @@ begin
         perform devart_private.refuse_argument(
             'name', format('A project named "%s" already exists.', create_project.name), '23505');
     end if;
-    -- Until there is a second project, these keep "on conflict (name)" working.
-    if to_regclass('devart.agents_single_project_idx') is not null then
-        drop index if exists devart.agents_single_project_idx, devart.schedules_single_project_idx,
-            devart.workflows_single_project_idx;
-    end if;
+    perform devart_private.drop_single_project_indexes();
     return v_project;
 end
 $$;
@@ -17530,20 +17599,24 @@ begin
 end
 $$;
 
--- The budgets that apply to what an agent spends for a task, by id: the agent's own, and those of
--- the task, its run and its creator, and of all tasks that it descends from, so that nobody escapes
--- a limit by creating children. An agent that names no task works on those that it has in hand: the
--- budgets of all of them apply, so that nobody escapes a limit by naming nothing. The total budget
--- and the project's always apply. p_agent_id can also be a gateway key's id: then the budgets of
--- the key and of its owner apply.
-create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
+-- The budgets of a task, its run and its creator, and of all tasks that it descends from, so that
+-- nobody escapes a limit by creating children. An agent that names no task works on those that it
+-- has in hand: the budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+create or replace function devart_private.budgets_of_tasks(
+    p_project_id uuid, p_agent_id uuid, p_task_id uuid
+)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
 begin
+    if p_task_id is null then
+        perform from devart.tasks t
+        where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS' limit 1;
+        if not found then
+            return '{}';
+        end if;
+    end if;
     return (
         with recursive work (id, workflow_run_id, created_by) as (
             select t.id, t.workflow_run_id, t.created_by from devart.tasks t
@@ -17560,12 +17633,7 @@ begin
             from line n join devart_private.task_lines l on l.task_id = n.continues_at
         ),
         scopes (scope, scope_id) as (
-            select 'agent'::devart.budget_scope, p_agent_id
-            union select 'total', '00000000-0000-0000-0000-000000000000'
-            union select 'project', v_project_id
-            union select 'key', p_agent_id
-            union select 'user', k.user_id from devart.gateway_keys k where k.id = p_agent_id
-            union select 'task', p_task_id
+            select 'task'::devart.budget_scope, p_task_id
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
             union select 'user', w.created_by from work w
@@ -17575,9 +17643,47 @@ begin
         )
         select coalesce(array_agg(b.id order by b.id), '{}')
         from scopes s join devart.budgets b on b.scope = s.scope and b.scope_id = case s.scope
-            when 'user' then devart_private.member_scope_id(v_project_id, s.scope_id)
+            when 'user' then devart_private.member_scope_id(p_project_id, s.scope_id)
             else s.scope_id end
     );
+end
+$$;
+
+-- The budgets that apply to an agent or a gateway key and its task: the total, the project's, its
+-- own, that of the key's owner, and budgets_of_tasks. Without a search_path of its own, so that
+-- Postgres inlines it.
+create or replace function devart_private.applicable_budgets(
+    p_project_id uuid, p_payer_id uuid, p_task_id uuid
+)
+returns setof uuid language sql stable as $$
+    select b.id
+    from (
+        select unnest('{total,project,agent,key,user}'::devart.budget_scope[]), unnest(array[
+            '00000000-0000-0000-0000-000000000000', p_project_id, p_payer_id, p_payer_id,
+            (select devart_private.member_scope_id(p_project_id, k.user_id)
+             from devart.gateway_keys k where k.id = p_payer_id)])) as s (scope, scope_id)
+    cross join lateral (
+        select o.id from devart.budgets o
+        where o.scope = s.scope and o.scope_id = s.scope_id limit 1) b
+    union all
+    select unnest(devart_private.budgets_of_tasks(p_project_id, p_payer_id, p_task_id))
+    where coalesce(p_payer_id, p_task_id) is not null and exists (
+        select from devart.budgets b
+        where b.project_id = p_project_id and b.scope = any ('{task,run,user}'))
+$$;
+
+-- applicable_budgets in id order. p_agent_id can also be a gateway key's id.
+create or replace function devart_private.budgets_of(p_agent_id uuid, p_task_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_project_id constant uuid := devart_private.project_of_payer(p_agent_id, p_task_id);
+begin
+    return array(
+        select distinct b.id
+        from devart_private.applicable_budgets(v_project_id, p_agent_id, p_task_id) as b (id)
+        order by b.id);
 end
 $$;
 
@@ -20422,10 +20528,12 @@ begin;
 create or replace function devart_private.pin_digest(
     p_model_id uuid, p_owner_id uuid, p_digest uuid
 )
-returns uuid language sql immutable strict
+returns uuid language plpgsql immutable strict
 set search_path = pg_catalog, pg_temp as $$
-    select left(encode(sha256(
-        uuid_send(p_model_id) || uuid_send(p_owner_id) || uuid_send(p_digest)), 'hex'), 32)::uuid
+begin
+    return left(encode(sha256(
+        uuid_send(p_model_id) || uuid_send(p_owner_id) || uuid_send(p_digest)), 'hex'), 32)::uuid;
+end
 $$;
 
 create or replace function devart_private.pinned_deployment(p_digest uuid)
@@ -20444,12 +20552,13 @@ $$;
 --
 -- is_usable: the gateway can call some deployment. pin: what a success pins. pinned_id: where the
 -- conversation is. is_bound: it continues a response that no other provider has. retry_after: the
--- seconds until a deployment that is left out after a 429 returns.
+-- seconds until a deployment that is left out after a 429 returns. has_several: the result can
+-- differ from call to call.
 create or replace function devart_private.deployments_to_try(
     p_call devart.model_calls, p_model devart.models, p_kinds jsonb, p_kind jsonb, p_failed uuid[],
     p_conversation jsonb,
     out deployments devart.model_deployments[], out is_usable boolean, out pin uuid,
-    out pinned_id uuid, out is_bound boolean, out retry_after numeric
+    out pinned_id uuid, out is_bound boolean, out retry_after numeric, out has_several boolean
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -20462,7 +20571,8 @@ declare
 begin
     is_bound := false;
     deployments := array(select d from devart.model_deployments d where d.model_id = p_model.id);
-    if cardinality(deployments) < 2 then
+    has_several := cardinality(deployments) > 1;
+    if not has_several then
         is_usable := (p_kinds -> p_model.provider) is not distinct from p_kind;
         if not is_usable or p_failed && array[p_model.id, (deployments[1]).id] then
             deployments := '{}';
@@ -20546,7 +20656,7 @@ set search_path = pg_catalog, pg_temp as $$
     select count(*)::int from gone
 $$;
 
--- Records how a call to one of several deployments ended; p_result is that of finish_model_call.
+-- Records how a call to one of several deployments ended; p_result is as in finish_model_calls.
 -- A failure cools the deployment down, unless the request may have caused it. Returns the seconds
 -- for which to defer the model: null unless all deployments cool down, and one of them after a 429.
 create or replace function devart_private.note_deployment_health(
@@ -20605,29 +20715,39 @@ begin;
 -- The catalog's entry for a model, also under its name without a date or -latest. Without a
 -- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
 create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
-returns devart.model_catalog language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select c from devart.model_catalog c
-    where c.model in (
-            p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
-            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-            regexp_replace(p_upstream, '-[0-9]{8}$', '-0'))
-      and (c.provider = p_provider
-           or p_provider is null and c.provider in ('openai', 'anthropic')
-           or split_part(p_provider, '_', 1) = 'azure'
-              and c.provider in ('azure', 'openai', 'anthropic'))
-    order by c.provider = p_provider desc, c.provider = 'azure' desc, c.model = p_upstream desc,
-        c.provider
-    limit 1
+returns devart.model_catalog language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_names constant text[] := array[
+        p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+        -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+        regexp_replace(p_upstream, '-[0-9]{8}$', '-0')];
+    v_providers constant text[] := case
+        when p_provider is null then '{openai,anthropic}'
+        when split_part(p_provider, '_', 1) = 'azure'
+            then array[p_provider, 'azure', 'openai', 'anthropic']
+        else array[p_provider] end;
+begin
+    return (
+        select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
+            lateral (
+                select c as entry from devart.model_catalog c
+                where c.provider = p.provider and c.model = n.model limit 1) e
+        order by p.provider = p_provider desc, p.provider = 'azure' desc,
+            n.model = p_upstream desc, p.provider, n.model
+        limit 1);
+end
 $$;
 
 -- Whether a name matches a pattern, in which * stands for any text.
 create or replace function devart_private.matches_model_pattern(p_name text, p_pattern text)
-returns boolean language sql immutable
+returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select p_name like
+begin
+    return p_name like
         replace(replace(replace(replace(p_pattern, '!', '!!'), '%', '!%'), '_', '!_'), '*', '%')
-        escape '!'
+        escape '!';
+end
 $$;
 
 -- Whether a gateway key's list of models or tools includes a name. Null includes all.
@@ -20682,10 +20802,12 @@ create or replace function devart_private.listed_prices(p_entry devart.model_cat
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language sql immutable rows 6
+language plpgsql immutable rows 6
 set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
     select u.place, u.unit, round(u.listed * 1e-6, 12),
-        case when u.tier > u.listed then p_entry.tier_tokens end,
+        case when u.tier > u.listed then p_entry.tier_tokens::numeric end,
         case when u.tier > u.listed then round(u.tier * 1e-6, 12) end,
         case u.unit when 'web_search' then 1e3 else 1e6 end
     from unnest(
@@ -20694,15 +20816,19 @@ set search_path = pg_catalog, pg_temp as $$
         array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
               p_entry.cache_write_price, p_entry.cache_write_1h_price,
               p_entry.web_search_price * 1000],
-        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
+        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place);
+end
 $$;
 
 create or replace function devart_private.current_prices(p_service_id uuid)
-returns setof devart.service_prices language sql rows 6
+returns setof devart.service_prices language plpgsql rows 6
 set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
     select p.* from devart.service_prices p
     where p.service_id = p_service_id and p.effective_from <= clock_timestamp()
-      and coalesce(p.effective_to > clock_timestamp(), true)
+      and coalesce(p.effective_to > clock_timestamp(), true);
+end
 $$;
 
 -- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
@@ -22774,13 +22900,21 @@ begin
 end
 $$;
 
+-- Without a search_path of its own, so that Postgres inlines it and reads only these columns.
+create or replace function devart_private.token_opens(p_task devart.tasks, p_secret bytea)
+returns boolean language sql as $$
+    select (p_task.status = 'IN_PROGRESS' and p_task.agent_id is not null
+        and p_task.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
+            devart_private.gateway_token_secret(p_task.lease_token), p_secret)) is true
+$$;
+
 -- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
 -- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
 -- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
--- order.
+-- order. With p_skip_locked, the token of a task that is locked already is not accepted.
 drop function if exists devart_private.gateway_caller(uuid, text, bytea);
-create function devart_private.gateway_caller(
-    p_task_id uuid, p_key_id text, p_secret bytea,
+create or replace function devart_private.gateway_caller(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
     out user_id uuid, out role devart.app_role, out models text[], out tools text[],
     out refusal text
@@ -22788,13 +22922,15 @@ create function devart_private.gateway_caller(
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_task_id is not null then
+    if p_task_id is not null and p_skip_locked then
         select t.project_id, t.agent_id, t.attempt, t.retry_count
         into project_id, agent_id, attempt, retry_count
-        from devart.tasks t
-        where t.id = p_task_id and t.status = 'IN_PROGRESS' and t.agent_id is not null
-          and t.lease_expires_at > clock_timestamp() and devart.constant_time_equals(
-              devart_private.gateway_token_secret(t.lease_token), p_secret)
+        from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
+        for no key update skip locked;
+    elsif p_task_id is not null then
+        select t.project_id, t.agent_id, t.attempt, t.retry_count
+        into project_id, agent_id, attempt, retry_count
+        from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update;
     elsif starts_with(p_key_id, 'dvk_') then
         select k.project_id, k.id, k.user_id, r.role, k.models, k.tools
@@ -22846,6 +22982,31 @@ begin
         select format('the project "%s" is archived', p.name) from devart.projects p
         where p.id = p_project_id and p.archived_at is not null and not exists (
             select from devart.tasks t where t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'));
+end
+$$;
+
+-- The verdict on an authenticated caller who may not call p_model, or null. Notes the use of a key.
+create or replace function devart_private.caller_refusal(
+    p_project_id uuid, p_agent_id uuid, p_key_id uuid, p_models text[], p_key_refusal text,
+    p_model text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reason constant text := devart_private.archive_refusal(p_project_id, p_agent_id);
+begin
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
+    elsif p_key_id is not null then
+        perform devart_private.note_key_use(p_key_id);
+        if not devart_private.is_listed(p_model, p_models) then
+            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
+                coalesce(p_key_refusal, 'this key may call ' || coalesce(
+                    'only ' || nullif(array_to_string(p_models, ', '), ''), 'no model')));
+        end if;
+    end if;
+    return null;
 end
 $$;
 
@@ -23114,29 +23275,51 @@ set search_path = pg_catalog, pg_temp as $$
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
--- Stores the parts of a chain that are not stored yet. Returns how many were. Parts are inserted
--- first to last, so calls that share some cannot deadlock.
-create or replace function devart_private.store_chain(
-    p_day date, p_owner_id uuid, p_digests uuid[], p_contents text[]
+-- Stores the requests and responses of calls, except those whose element of p_calls is null. Each
+-- request is two chains of parts: its other members, and its messages. p_digests and p_parts have
+-- all chains in a row, and p_ends the position at which each ends. Only new parts are inserted, and
+-- always in the same order, so that transactions that share some cannot deadlock.
+drop function if exists devart_private.store_chain(date, uuid, uuid[], text[]);
+create or replace function devart_private.store_model_bodies(
+    p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[],
+    p_responses text[], p_streams text[]
 )
-returns int language plpgsql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_known int := cardinality(p_digests);
 begin
-    while v_known > 0 loop
-        perform from devart_private.model_messages m
-        where m.day = p_day and m.owner_id = p_owner_id and m.digest = p_digests[v_known];
-        exit when found;
-        v_known := v_known - 1;
-    end loop;
-    if v_known < cardinality(p_digests) then
+    with chains as (
+        select c.id, c.ordinality as place, k.is_messages, o.*, coalesce((
+            select n.n from generate_series(o.last, o.before + 1, -1) as n (n)
+            where (select true from devart_private.model_messages m
+                   where m.day = o.day and m.owner_id = o.owner_id and m.digest = p_digests[n.n])
+            limit 1), o.before) as known
+        from unnest(p_calls) with ordinality c
+        cross join (values (false, 1), (true, 0)) as k (is_messages, back)
+        cross join lateral (
+            select (c.created_at at time zone 'UTC')::date as day,
+                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
+                coalesce(p_ends[2 * c.ordinality - k.back - 1], 0) as before,
+                p_ends[2 * c.ordinality - k.back] as last
+            offset 0) o
+        where c.id is not null
+    ),
+    parts as (
         insert into devart_private.model_messages (day, owner_id, digest, previous, content)
-        select p_day, p_owner_id, p_digests[v_known + u.n], p_digests[v_known + u.n - 1], u.content
-        from unnest(p_contents[v_known + 1:]) with ordinality as u (content, n)
-        on conflict do nothing;
-    end if;
-    return v_known;
+        select p.day, p.owner_id, p_digests[p.n],
+            case when p.n > p.before + 1 then p_digests[p.n - 1] end, p_parts[p.n]
+        from (
+            select c.day, c.owner_id, c.before, n.n
+            from chains c, generate_series(c.known + 1, c.last) as n (n)
+            order by c.day, c.owner_id, c.is_messages, n.n - c.before, p_digests[n.n]) p
+        on conflict do nothing
+    )
+    insert into devart_private.model_bodies (
+        call_id, day, members, messages, known_messages, response, stream)
+    select c.id, c.day,
+        case when c.before > coalesce(p_ends[2 * c.place - 2], 0) then p_digests[c.before] end,
+        case when c.last > c.before then p_digests[c.last] end, c.known - c.before,
+        p_responses[c.place], p_streams[c.place]
+    from chains c where c.is_messages;
 end
 $$;
 
@@ -23253,19 +23436,24 @@ begin;
 
 -- The prices of a call to p_upstream. For a pattern these are the catalog's, and any overrides.
 create or replace function devart_private.model_call_prices(p_model_id uuid, p_upstream text)
-returns jsonb language sql
+returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce((
-        select jsonb_object_agg(
-            l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
-        from devart_private.listed_prices(devart_private.catalog_entry(m.provider, p_upstream)) l
-        where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
-        select jsonb_object_agg(p.unit, devart_private.price_json(
-            p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
-        from devart_private.current_prices(m.id) p
-        where (p_upstream <> m.upstream
-               and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true), '{}')
-    from devart.models m where m.id = p_model_id
+begin
+    return (
+        select coalesce((
+            select jsonb_object_agg(
+                l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+            from devart_private.listed_prices(
+                devart_private.catalog_entry(m.provider, p_upstream)) l
+            where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
+            select jsonb_object_agg(p.unit, devart_private.price_json(
+                p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))
+            from devart_private.current_prices(m.id) p
+            where (p_upstream <> m.upstream
+                   and p.usd_per_unit = (m.catalog_prices ->> p.unit)::numeric) is not true
+        ), '{}')
+        from devart.models m where m.id = p_model_id);
+end
 $$;
 
 -- A model as it serves the name p_asked: a pattern with the upstream name and the output limit of
@@ -23422,7 +23610,8 @@ commit;
 
 begin;
 -- Admitting a model call: replay it, hold money for it on the model or a fallback, or refuse it.
--- The gateway calls begin_model_call; holding is native (pg_devart/src/money/model_call.rs).
+-- The gateway calls begin_model_call for each call that its batch did not admit. Holding is native
+-- (pg_devart/src/money/model_call.rs).
 
 -- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
 -- that used a retry, unless one of its requests was never answered: the provider or the gateway
@@ -23445,6 +23634,16 @@ set search_path = pg_catalog, pg_temp as $$
               where again.task_id = p_task_id and again.attempt = c.attempt
                 and again.request_digest = c.request_digest and again.outcome = 'succeeded'
                 and again.created_at > c.created_at))
+$$;
+
+-- Whether a task's request that is not a retry can have a response to replay.
+create or replace function devart_private.may_replay(p_call devart.model_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 1 or exists (
+        select from devart.model_calls c where c.task_id = p_call.task_id and c.client_left);
+end
 $$;
 
 -- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
@@ -23625,6 +23824,25 @@ begin
 end
 $$;
 
+-- In tokens. It is assumed for a model whose limit is unknown.
+create or replace function devart_private.longest_reply(p_model devart.models)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(p_model.max_output_tokens, 128000);
+end
+$$;
+
+-- The cap for a request that needs one and has none. An unknown model may have a small context.
+create or replace function devart_private.modest_output_cap(p_model devart.models, p_least int)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return least(p_model.max_output_tokens, greatest(
+        p_least, case when p_model.max_output_tokens is null then 4096 else 16384 end));
+end
+$$;
+
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
 -- Answers as hold_within_limits, or with the verdict wait_for_holds.
 create or replace function devart_private.hold_affordable_call(
@@ -23637,8 +23855,6 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
-    -- The longest reply that is assumed of a model whose limit is unknown.
-    v_assumed_output constant int := 128000;
     v_cap constant int := coalesce(
         p_most_output,
         devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
@@ -23653,15 +23869,13 @@ begin
         if p_call.route <> 'messages' then
             v_answer := devart_private.hold_within_limits(
                 p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-                coalesce(v_most, v_assumed_output), coalesce(v_most, v_assumed_output), p_choices,
-                p_hold_seconds, v_output);
+                devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
+                p_choices, p_hold_seconds, v_output);
             if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
                 return v_answer - 'output_cap';
             end if;
         end if;
-        -- A modest cap. An unknown model may have a small context.
-        v_most := least(v_most, greatest(
-            p_least_output, case when v_most is null then 4096 else 16384 end));
+        v_most := devart_private.modest_output_cap(p_model, p_least_output);
     end if;
     loop
         v_answer := devart_private.hold_within_limits(
@@ -23677,6 +23891,23 @@ begin
         end if;
         v_least := p_least_output;
     end loop;
+end
+$$;
+
+-- The verdict on an admitted call.
+create or replace function devart_private.admission(
+    p_call devart.model_calls, p_model devart.models, p_deployment devart.model_deployments,
+    p_has_alternative boolean, p_pin uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return jsonb_build_object(
+        'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
+        'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
+        'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
+        'upstream', case when strpos(p_deployment.upstream, '*') > 0 then p_model.upstream
+            else p_deployment.upstream end);
 end
 $$;
 
@@ -23705,7 +23936,8 @@ create or replace function devart_private.begin_model_call(
     p_options jsonb default '{}'
 )
 returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
@@ -23714,7 +23946,6 @@ declare
     v_left int;
     v_over_limit jsonb;
     v_name text;
-    v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -23747,25 +23978,19 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
-    if p_task_id is not null and p_failed = '{}' and (v_call.attempt > 1 or v_is_retry or exists (
-        select from devart.model_calls c where c.task_id = p_task_id and c.client_left)) then
+    if p_task_id is not null and p_failed = '{}'
+        and (v_is_retry or devart_private.may_replay(v_call)) then
         v_answer := devart_private.replay_model_call(v_call, v_is_retry);
         if v_answer is not null then
             return v_answer;
         end if;
     end if;
 
-    v_reason := devart_private.archive_refusal(v_call.project_id, v_call.agent_id);
-    if v_reason is not null then
-        return jsonb_build_object(
-            'verdict', 'refused', 'code', 'project_archived', 'reason', v_reason);
-    elsif v_call.key_id is not null then
-        perform devart_private.note_key_use(v_call.key_id);
-        if not devart_private.is_listed(p_model, v_caller.models) then
-            return jsonb_build_object('verdict', 'refused', 'code', 'model_not_allowed', 'reason',
-                coalesce(v_caller.refusal, 'this key may call ' || coalesce(
-                    'only ' || nullif(array_to_string(v_caller.models, ', '), ''), 'no model')));
-        end if;
+    v_answer := devart_private.caller_refusal(
+        v_call.project_id, v_call.agent_id, v_call.key_id, v_caller.models, v_caller.refusal,
+        p_model);
+    if v_answer is not null then
+        return v_answer;
     end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
@@ -23847,13 +24072,10 @@ begin
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
         v_call.tags, v_deployment.id, v_deployment.provider
-    );
-    return v_answer || jsonb_build_object(
-        'verdict', 'admitted', 'service_id', v_model.id, 'model', v_name,
-        'deployment_id', v_deployment.id, 'has_alternative', v_left > 0, 'pin', v_routing.pin,
-        'provider', v_deployment.provider,
-        'upstream', case when strpos(v_deployment.upstream, '*') > 0 then v_model.upstream
-            else v_deployment.upstream end);
+    )
+    returning * into v_call;
+    return v_answer
+        || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
 end
 $$;
 reset role;
@@ -23984,11 +24206,170 @@ begin
 end
 $$;
 
--- Ends a call: settles its hold from p_usage, or releases it if that is null, and stores the
--- request (two chains, see store_chain) and the response. p_result has outcome, reasoning_tokens,
+-- A call's error as its record shows it, which every member reads.
+create or replace function devart_private.recorded_error(p_call devart.model_calls, p_result jsonb)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.error_without_prompt(
+            (p_result ->> 'status_code')::int, p_result ->> 'error')
+        from devart.projects p
+        where p.id = p_call.project_id
+          and (p.prompt_role <> 'viewer' or not devart_private.key_stores_prompts(p_call.key_id))
+    ), p_result ->> 'error');
+end
+$$;
+
+-- Completes the records of calls that are settled or released, and updates the health of their
+-- deployments and models. The arrays have one element per call; p_settled has the answers of
+-- settle_model_calls. p_balanced: the models that have several deployments.
+create or replace function devart_private.record_model_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_settled jsonb[], p_balanced uuid[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.model_calls;
+    v_at int;
+    v_defer_seconds float8;
+    v_working uuid[] := '{}';
+begin
+    for v_call in
+        update devart.model_calls c
+        set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
+             status_code, error, first_byte_ms, duration_ms) = (
+            select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
+                coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
+                coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
+                case when r.error is not null
+                    then devart_private.recorded_error(c, p_results[n.n]) end,
+                r.first_byte_ms, r.duration_ms
+            from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
+                outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
+                cut_by_cap boolean, status_code int, error text, first_byte_ms int,
+                duration_ms int))
+        where c.id = any (p_ids)
+        returning c.*
+    loop
+        v_at := array_position(p_ids, v_call.id);
+        if v_call.partly_priced then
+            perform devart_private.alert_unpriced(v_call, p_settled[v_at] -> 'unpriced');
+        end if;
+        -- A further success of a deployment changes nothing.
+        continue when v_call.outcome = 'succeeded' and v_call.deployment_id = any (v_working);
+        v_working := case when v_call.outcome = 'succeeded'
+            then v_working || v_call.deployment_id else '{}' end;
+        v_defer_seconds := case
+            when v_call.service_id = any (p_balanced) and v_call.deployment_id is not null
+            then devart_private.note_deployment_health(v_call, p_results[v_at])
+            else (p_results[v_at] ->> 'defer_seconds')::float8 end;
+        -- Rate limits are per model, so one of them does not defer a whole pattern.
+        if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
+            perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
+        end if;
+        perform devart_private.note_model_health(v_call);
+    end loop;
+end
+$$;
+
+-- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
+-- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
 -- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, tiers and billed_usd. Returns the cost in US dollars. Calling
--- it again changes nothing; a call that was presumed spent is corrected.
+-- retry_after, pin, response_digest, tiers and billed_usd. Returns the costs in US dollars, in the
+-- order of p_ids. Calling it again changes nothing; a call that was presumed spent is corrected.
+create or replace function devart_private.finish_model_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
+    p_parts text[], p_responses text[], p_streams text[]
+)
+returns numeric[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_size constant int[] := array[cardinality(p_ids)];
+    v_is_recording constant boolean := devart_private.setting('record_model_bodies') = 'true';
+    -- These four have an element for each of p_ids.
+    v_costs numeric[] := array_fill(null::numeric, v_size);
+    v_ending uuid[] := array_fill(null::uuid, v_size);
+    v_stored devart.model_calls[] := array_fill(null::devart.model_calls, v_size);
+    v_settled jsonb[] := array_fill(null::jsonb, v_size);
+    v_open uuid[];
+    v_balanced uuid[] := '{}';
+    v_release_ids uuid[];
+    v_settle_ids uuid[];
+    v_settle_usages jsonb[];
+    v_answers jsonb[];
+    v_row record;
+    v_call devart.model_calls;
+    v_result jsonb;
+    v_at int;
+begin
+    perform devart_private.limit_lock_waits(cardinality(p_ids));
+    v_open := array(
+        select case when h.status = 'HELD' then h.id end from devart.holds h
+        where h.id = any (p_ids) order by h.id for no key update);
+    for v_row in
+        select c as call, exists (
+            select from devart.model_deployments d
+            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several
+        from devart.model_calls c where c.id = any (p_ids)
+        -- The order in which pins are locked.
+        order by p_results[array_position(p_ids, c.id)] ->> 'pin', c.id
+    loop
+        v_call := v_row.call;
+        v_at := array_position(p_ids, v_call.id);
+        if v_call.outcome not in ('running', 'lost') then
+            v_costs[v_at] := v_call.cost_usd;
+            continue;
+        end if;
+        v_costs[v_at] := 0;
+        v_ending[v_at] := v_call.id;
+        v_result := p_results[v_at];
+        if v_is_recording and devart_private.key_stores_prompts(v_call.key_id) then
+            v_stored[v_at] := v_call;
+        end if;
+        if v_row.has_several then
+            v_balanced := v_balanced || v_call.service_id;
+            if v_result ->> 'outcome' in ('succeeded', 'disconnected') then
+                perform devart_private.pin_deployment(
+                    v_call, (v_result ->> 'pin')::uuid, (v_result ->> 'response_digest')::uuid);
+            end if;
+        end if;
+        if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
+            p_usages[v_at] := devart_private.reprice_model_call(
+                v_call, p_usages[v_at], v_result -> 'tiers', (v_result ->> 'billed_usd')::numeric);
+        end if;
+        if p_usages[v_at] is null and v_call.id = any (v_open) then
+            v_release_ids := v_release_ids || v_call.id;
+        else
+            v_settle_ids := v_settle_ids || v_call.id;
+            v_settle_usages := v_settle_usages || coalesce(p_usages[v_at], '{"input_token": 0}');
+        end if;
+    end loop;
+    -- Before the settlement, which locks budgets that other calls wait for.
+    if v_is_recording then
+        perform devart_private.store_model_bodies(
+            v_stored, p_ends, p_digests, p_parts, p_responses, p_streams);
+    end if;
+
+    if v_release_ids is not null then
+        perform devart_private.lock_scopes_of_holds(v_release_ids || v_settle_ids);
+        perform devart_private.release_holds(v_release_ids, 'RELEASED');
+    end if;
+    v_answers := devart_private.settle_model_calls(v_settle_ids, v_settle_usages);
+    for n in 1..coalesce(cardinality(v_answers), 0) loop
+        v_at := array_position(p_ids, v_settle_ids[n]);
+        v_settled[v_at] := v_answers[n];
+        v_costs[v_at] := (v_answers[n] -> 'charged_usd')::numeric;
+    end loop;
+    perform devart_private.end_limited_calls(v_ending, p_usages, p_results);
+    perform devart_private.record_model_calls(v_ending, p_usages, p_results, v_settled, v_balanced);
+    return v_costs::numeric(18, 6)[];
+end
+$$;
+
+-- For gateways of 0.4.0, which end one call at a time.
 drop function if exists devart_private.finish_model_call(
     uuid, jsonb, jsonb, uuid[], text[], uuid[], text[], text);
 create or replace function devart_private.finish_model_call(
@@ -23996,90 +24377,13 @@ create or replace function devart_private.finish_model_call(
     p_message_digests uuid[], p_messages text[], p_response text, p_stream text default null
 )
 returns numeric language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
-declare
-    v_call devart.model_calls;
-    v_is_stored boolean;
-    v_day date;
-    v_owner_id uuid;
-    v_known int;
-    v_withheld text;
-    v_settled jsonb;
-    v_has_several boolean;
-    v_defer_seconds float8 := p_result ->> 'defer_seconds';
+set search_path = pg_catalog, pg_temp as $$
 begin
-    perform from devart.holds h where h.id = p_id for no key update;
-    select c.* into v_call from devart.model_calls c where c.id = p_id;
-    if not found or v_call.outcome not in ('running', 'lost') then
-        return v_call.cost_usd;
-    end if;
-
-    -- Before the settlement, which locks budgets that other calls wait for.
-    v_is_stored := devart_private.key_stores_prompts(v_call.key_id);
-    if v_is_stored and devart_private.setting('record_model_bodies') = 'true' then
-        v_day := (v_call.created_at at time zone 'UTC')::date;
-        v_owner_id := coalesce(v_call.task_id, v_call.agent_id, v_call.key_id, v_call.service_id);
-        v_known := devart_private.store_chain(v_day, v_owner_id, p_member_digests, p_members);
-        v_known := devart_private.store_chain(v_day, v_owner_id, p_message_digests, p_messages);
-        insert into devart_private.model_bodies (
-            call_id, day, members, messages, known_messages, response, stream)
-        values (p_id, v_day, p_member_digests[cardinality(p_member_digests)],
-                p_message_digests[cardinality(p_message_digests)], v_known, p_response, p_stream);
-    end if;
-    v_has_several := v_call.deployment_id is not null and exists (
-        select from devart.model_deployments d
-        where d.model_id = v_call.service_id and d.id <> v_call.deployment_id);
-    if v_has_several and p_result ->> 'outcome' in ('succeeded', 'disconnected') then
-        perform devart_private.pin_deployment(
-            v_call, (p_result ->> 'pin')::uuid, (p_result ->> 'response_digest')::uuid);
-    end if;
-    if p_result -> 'tiers' <> '[]' or p_result ->> 'billed_usd' is not null then
-        p_usage := devart_private.reprice_model_call(
-            v_call, p_usage, p_result -> 'tiers', (p_result ->> 'billed_usd')::numeric);
-    end if;
-
-    if p_usage is null and exists (
-        select from devart.holds h where h.id = p_id and h.status = 'HELD') then
-        perform devart_private.release_holds(array[p_id], 'RELEASED');
-    else
-        v_settled := devart_private.settle_model_call(
-            p_id, coalesce(p_usage, '{"input_token": 0}'));
-    end if;
-    if v_settled ? 'unpriced' then
-        perform devart_private.alert_unpriced(v_call, v_settled -> 'unpriced');
-    end if;
-    if v_has_several then
-        v_defer_seconds := devart_private.note_deployment_health(v_call, p_result);
-    end if;
-    -- Rate limits are per model, so one of them does not defer a whole pattern.
-    if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
-        perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
-    end if;
-    perform devart_private.end_limited_call(p_id, p_usage, (p_result ->> 'status_code')::int);
-
-    v_call.cost_usd := coalesce((v_settled ->> 'charged_usd')::numeric, 0);
-    v_call.error := p_result ->> 'error';
-    if v_call.error is not null then
-        -- Every member reads the record.
-        select devart_private.error_without_prompt((p_result ->> 'status_code')::int, v_call.error)
-        into v_withheld from devart.projects p
-        where p.id = v_call.project_id and (not v_is_stored or p.prompt_role <> 'viewer');
-        v_call.error := coalesce(v_withheld, v_call.error);
-    end if;
-    update devart.model_calls c
-    set outcome = (p_result ->> 'outcome')::devart.model_call_outcome,
-        usage = p_usage - 'billed_usd',
-        reasoning_tokens = (p_result ->> 'reasoning_tokens')::bigint, cost_usd = v_call.cost_usd,
-        estimated = (p_result ->> 'estimated')::boolean,
-        partly_priced = coalesce(v_settled ? 'unpriced', false),
-        cut_by_cap = (p_result ->> 'cut_by_cap')::boolean,
-        status_code = (p_result ->> 'status_code')::int, error = v_call.error,
-        first_byte_ms = (p_result ->> 'first_byte_ms')::int,
-        duration_ms = (p_result ->> 'duration_ms')::int
-    where c.id = p_id
-    returning c.* into v_call;
-    perform devart_private.note_model_health(v_call);
-    return v_call.cost_usd;
+    return (devart_private.finish_model_calls(
+        array[p_id], array[p_usage], array[p_result],
+        array[cardinality(p_members), cardinality(p_members) + cardinality(p_messages)],
+        p_member_digests || p_message_digests, p_members || p_messages, array[p_response],
+        array[p_stream]))[1];
 end
 $$;
 
@@ -24256,6 +24560,240 @@ begin
     end if;
     update devart.models m set provider = v_next.provider, upstream = v_next.upstream
     where m.id = v_model.id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/390_model_call_batches.sql ----
+
+begin;
+-- Admitting many model calls in one transaction (docs/design/gateway-batches.md). A batch refuses
+-- nothing: what it cannot admit as asked is left to begin_model_call.
+
+-- Makes a batch give up on a lock that may concern only one of its calls. The gateway then repeats
+-- each call alone. This is below the default deadlock_timeout, so the batch yields first.
+create or replace function devart_private.limit_lock_waits(p_calls int)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_calls > 1 then set_config('lock_timeout', '500ms', true) end;
+end
+$$;
+
+-- Holds money for the calls that every budget affords, records them, and returns their places.
+create or replace function devart_private.hold_planned_calls(
+    p_plans devart_private.planned_call[], p_hold_seconds float8
+)
+returns int[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_places int[];
+begin
+    with asked as (
+        select array_agg((p.call).service_id) as services,
+            array_agg((p.call).project_id) as projects, array_agg((p.call).agent_id) as agents,
+            array_agg((p.call).key_id) as keys, array_agg((p.call).task_id) as tasks,
+            array_agg(p.input_unit) as units, array_agg(p.input_tokens) as inputs,
+            array_agg(p.held_output) as outputs, array_agg(p.choices) as choices,
+            array_agg(p.held_prices) as prices
+        from unnest(p_plans) p
+    ),
+    taken as (
+        select (p_plans[t.place]).place, (p_plans[t.place]).call as c, t.amount_usd, t.usage,
+            coalesce((p_plans[t.place]).pinned_prices, t.prices) as prices, t.window_id,
+            t.budget_ids, t.budget_window_ids
+        from asked a, devart_private.take_for_model_calls(
+            a.services, a.projects, a.agents, a.keys, a.tasks, a.units, a.inputs,
+            a.outputs, a.choices, a.prices) t
+    ),
+    held as (
+        insert into devart.holds as h (
+            id, service_id, window_id, budget_ids, budget_window_ids, amount_usd, task_id, agent_id,
+            attempt, usage, prices, dispatched, for_gateway, expires_at, project_id, key_id,
+            user_id, tags)
+        select (t.c).id, (t.c).service_id, t.window_id, t.budget_ids, t.budget_window_ids,
+            t.amount_usd, (t.c).task_id, (t.c).agent_id, (t.c).attempt, t.usage, t.prices, true,
+            true, clock_timestamp() + make_interval(secs => p_hold_seconds), (t.c).project_id,
+            (t.c).key_id, (t.c).user_id, (t.c).tags
+        from taken t
+    ),
+    ledger as (
+        insert into devart.charges (
+            id, hold_id, service_id, window_id, budget_window_ids, task_id, agent_id, attempt,
+            amount_usd, usage, kind, project_id, key_id, user_id, tags)
+        select (t.c).id, (t.c).id, (t.c).service_id, t.window_id, nullif(t.budget_window_ids, '{}'),
+            (t.c).task_id, (t.c).agent_id, (t.c).attempt, t.amount_usd, t.usage, 'hold',
+            (t.c).project_id, (t.c).key_id, (t.c).user_id, (t.c).tags
+        from taken t
+    ),
+    recorded as (
+        insert into devart.model_calls (
+            id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+            streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
+            provider)
+        select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
+            (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
+            (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
+            (t.c).tags, (t.c).deployment_id, (t.c).provider
+        from taken t
+    )
+    select array(select t.place from taken t) into v_places;
+    return v_places;
+end
+$$;
+
+-- Admits or replays requests. Each has the arguments and options of begin_model_call by name.
+-- Returns a verdict for each, in the same order: admitted, replay, or null to ask begin_model_call.
+create or replace function devart_private.begin_model_calls(
+    p_requests jsonb, p_kinds jsonb, p_hold_seconds float8
+)
+returns jsonb[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_count constant int := jsonb_array_length(p_requests);
+    v_has_limits constant boolean := exists (select from devart_private.rate_limits);
+    v_verdicts jsonb[] := array_fill(null::jsonb, array[v_count]);
+    v_request record;
+    v_caller record;
+    v_is_allowed boolean;
+    v_model devart.models;
+    v_prices jsonb;
+    v_routing record;
+    v_is_route_fixed boolean;
+    v_deployment devart.model_deployments;
+    v_call devart.model_calls;
+    v_cap int;
+    v_plan devart_private.planned_call;
+    v_plans devart_private.planned_call[] := '{}';
+    v_places int[];
+begin
+    perform devart_private.limit_lock_waits(v_count);
+    -- Sorted, so that neighbors share the lookups of their model and their caller.
+    for v_request in
+        select r.*, row_number() over (
+            partition by r.model, r.task_id, r.key_id, r.secret order by r.ordinality) = 1 as is_new
+        from rows from (jsonb_to_recordset(p_requests) as (
+            task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
+            digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
+            choices int, tiers jsonb, tags jsonb, conversation jsonb)) with ordinality r
+        order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
+    loop
+        if v_request.is_new then
+            v_caller := devart_private.gateway_caller(
+                v_request.task_id, v_request.key_id, v_request.secret, p_skip_locked => true);
+            v_is_allowed := v_caller.project_id is not null and devart_private.caller_refusal(
+                v_caller.project_id, v_caller.agent_id, v_caller.key_id, v_caller.models,
+                v_caller.refusal, v_request.model) is null;
+            if v_is_allowed and v_caller.user_id is not null then
+                perform devart_private.member_budget(v_caller.project_id, v_caller.user_id);
+            end if;
+        end if;
+        continue when not v_is_allowed;
+
+        if v_request.model is distinct from v_call.model_asked
+            or v_caller.project_id <> v_call.project_id
+               and not devart_private.service_usable(v_model.id, v_caller.project_id) then
+            v_model := devart_private.model_serving(
+                devart_private.model_id_for(v_request.model, v_caller.project_id), v_request.model);
+            v_call.model_asked := v_request.model;
+            v_call.service_id := v_model.id;
+            select s.name into v_call.model_used
+            from devart.service_registry s where s.id = v_model.id;
+            v_prices := null;
+            v_is_route_fixed := false;
+        end if;
+        v_call.project_id := v_caller.project_id;
+        continue when p_kinds -> v_model.provider is null;
+        v_call.key_id := v_caller.key_id;
+        v_call.user_id := v_caller.user_id;
+        v_call.agent_id := v_caller.agent_id;
+        v_call.attempt := v_caller.attempt;
+        v_call.retry_count := v_caller.retry_count;
+        v_call.task_id := v_request.task_id;
+        v_call.tags := nullif(v_request.tags, '{}');
+        v_call.route := v_request.route;
+        v_call.streamed := v_request.streamed;
+        v_call.request_digest := v_request.digest;
+        v_plan.place := v_request.ordinality;
+        if v_call.task_id is not null and devart_private.may_replay(v_call) then
+            v_plan.verdict := devart_private.replay_model_call(v_call, false);
+            if v_plan.verdict ->> 'verdict' = 'replay' then
+                v_verdicts[v_plan.place] := v_plan.verdict;
+            end if;
+            continue when v_plan.verdict is not null;
+        end if;
+
+        if not v_is_route_fixed then
+            v_routing := devart_private.deployments_to_try(
+                v_call, v_model, p_kinds, p_kinds -> v_model.provider, '{}',
+                v_request.conversation);
+            v_is_route_fixed := not v_routing.has_several;
+            v_deployment := (v_routing.deployments)[1];
+            v_call.deployment_id := v_deployment.id;
+            v_call.provider := v_deployment.provider;
+        end if;
+        continue when v_deployment.id is null;
+
+        -- The first cap that hold_affordable_call tries.
+        v_cap := coalesce(v_request.most_output, case when v_has_limits then
+            devart_private.default_output_cap(
+                v_deployment.id, v_request.input_tokens, v_request.choices) end);
+        if v_cap is not null or v_model.enforces_max_output then
+            v_plan.held_output := least(v_cap, v_model.max_output_tokens);
+            v_call.output_cap := nullif(v_plan.held_output, 0);
+        elsif v_call.route = 'messages' then
+            v_plan.held_output := devart_private.modest_output_cap(v_model, v_request.least_output);
+            v_call.output_cap := v_plan.held_output;
+        else
+            v_plan.held_output := devart_private.longest_reply(v_model);
+            v_call.output_cap := null;
+        end if;
+
+        v_plan.pinned_prices := null;
+        if strpos(v_call.model_used, '*') > 0 or v_request.tiers <> '[]' then
+            v_prices := coalesce(
+                v_prices, devart_private.model_call_prices(v_model.id, v_model.upstream));
+            v_plan.pinned_prices := v_prices;
+        end if;
+        v_plan.held_prices := case when v_request.tiers <> '[]' then
+            (devart_private.prices_in_tiers(v_model, v_request.tiers - 'flex', v_prices)).prices
+            else v_plan.pinned_prices end;
+        v_plan.input_unit := v_request.input_unit;
+        v_plan.input_tokens := v_request.input_tokens;
+        v_plan.choices := v_request.choices;
+        if v_has_limits then
+            v_plan.limit_ids := devart_private.limits_of_call(v_call);
+            v_plan.asked_output := case when v_request.most_output is null then 0
+                else v_plan.held_output::bigint * v_plan.choices end;
+            v_plan.sent_output := devart_private.output_at_deployment(
+                v_call, v_plan.held_output::bigint * v_plan.choices, v_plan.asked_output);
+        end if;
+        v_call.id := devart.uuid_v7();
+        v_plan.call := v_call;
+        v_plan.verdict := devart_private.admission(
+            v_call, v_model, v_deployment, cardinality(v_routing.deployments) > 1, v_routing.pin);
+        v_plans := v_plans || v_plan;
+    end loop;
+
+    if v_has_limits then
+        v_plans := devart_private.plans_within_limits(v_plans);
+    end if;
+    if cardinality(v_plans) = 0 then
+        return v_verdicts;
+    end if;
+    v_places := devart_private.hold_planned_calls(v_plans, p_hold_seconds);
+    if v_has_limits then
+        perform devart_private.count_planned_calls(array(
+            select p from unnest(v_plans) p where p.place = any (v_places)));
+    end if;
+    foreach v_plan in array v_plans loop
+        if v_plan.place = any (v_places) then
+            v_verdicts[v_plan.place] := v_plan.verdict;
+        end if;
+    end loop;
+    return v_verdicts;
 end
 $$;
 reset role;
@@ -31359,7 +31897,7 @@ begin
     end if;
     perform from devart.tasks t where t.id = v_call.task_id for no key update;
     v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
-    perform devart_private.end_limited_call(p_id, '{}');
+    perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
     update devart.tool_calls c
     -- A call that can safely run again needs no user, so its error is replayed like any other.
     set outcome = case when p_outcome = 'unknown' and c.effect <> 'once' then 'failed'
@@ -31669,9 +32207,9 @@ begin
 end
 $$;
 
--- Why one limit refuses a call now, or null.
+-- Why one limit refuses p_calls calls with p_tokens in all, or null.
 create or replace function devart_private.refusal_by_limit(
-    p_limit devart_private.rate_limits, p_tokens bigint
+    p_limit devart_private.rate_limits, p_tokens bigint, p_calls bigint default 1
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -31685,9 +32223,11 @@ declare
 begin
     if p_tokens > p_limit.tokens_per_minute then
         v_measure := 'tokens_per_minute';
+    elsif p_calls > p_limit.requests_per_minute then
+        v_measure := 'requests_per_minute';
     else
         -- The latest second that must leave the window before the call fits.
-        select w.counted_until, case when w.requests >= p_limit.requests_per_minute
+        select w.counted_until, case when w.requests + p_calls > p_limit.requests_per_minute
             then 'requests_per_minute' else 'tokens_per_minute' end
         into v_until, v_measure
         from (
@@ -31696,13 +32236,13 @@ begin
             from devart_private.rate_limit_usage u
             where u.limit_id = p_limit.id and u.counted_until > v_now
             window later as (order by u.counted_until desc)) w
-        where w.requests >= p_limit.requests_per_minute
+        where w.requests + p_calls > p_limit.requests_per_minute
            or w.tokens + p_tokens > p_limit.tokens_per_minute
         order by w.counted_until desc limit 1;
     end if;
     if v_measure is null then
         if p_limit.calls_in_flight is null
-           or devart_private.count_in_flight(p_limit.id) < p_limit.calls_in_flight then
+           or devart_private.count_in_flight(p_limit.id) + p_calls <= p_limit.calls_in_flight then
             return null;
         end if;
         v_measure := 'calls_in_flight';
@@ -31808,49 +32348,54 @@ begin
 end
 $$;
 
--- Replaces a call's estimate by its usage, which is null if the provider served nothing. A caller
--- gets the request back if the provider was at fault, so that a failover counts once.
-create or replace function devart_private.end_limited_call(
-    p_call_id uuid, p_usage jsonb, p_status_code int default null
+-- Replaces each call's estimate by its usage, which is null if the provider served nothing. A
+-- caller gets the request back if the provider was at fault, so that a failover counts once. The
+-- arguments are those of finish_model_calls.
+create or replace function devart_private.end_limited_calls(
+    p_ids uuid[], p_usages jsonb[], p_results jsonb[] default null
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_ids uuid[] := array(
-        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = p_call_id);
-    v_is_returned boolean;
-    v_output numeric;
-    v_other numeric;
-    v_excess bigint;
-    v_call record;
+        select c.limit_id from devart_private.rate_limit_calls c where c.call_id = any (p_ids));
+    v_second record;
 begin
     if v_ids = '{}' then
         return;
     end if;
-    v_is_returned := p_usage is null
-        and coalesce(p_status_code = 429 or p_status_code >= 500, true);
-    select sum(u.value::numeric) filter (where u.key = 'output_token'),
-        coalesce(sum(u.value::numeric) filter (where u.key <> 'output_token'), 0)
-    into v_output, v_other
-    -- Audio tokens are part of the input and output.
-    from jsonb_each_text(p_usage - 'audio_token') u where u.key like '%token';
     perform from devart_private.rate_limits l where l.id = any (v_ids)
     order by l.id for no key update;
-    for v_call in
-        delete from devart_private.rate_limit_calls c using devart_private.rate_limits l
-        where c.call_id = p_call_id and l.id = c.limit_id
-        returning c.*, l.scope
+    -- All are deleted first, since add_rate_usage forgets calls whose hold is closed.
+    for v_second in
+        with ended as (
+            delete from devart_private.rate_limit_calls c where c.call_id = any (p_ids)
+            returning c.*, p_usages[array_position(p_ids, c.call_id)] as usage,
+                (p_results[array_position(p_ids, c.call_id)] ->> 'status_code')::int as status
+        )
+        select e.limit_id, e.counted_until, sum(greatest(t.used - e.tokens, 0))::bigint as excess,
+            sum(greatest(e.tokens - t.used, 0)) as unused,
+            count(*) filter (
+                where e.usage is null and coalesce(e.status = 429 or e.status >= 500, true) and (
+                    select l.scope <> 'deployment' from devart_private.rate_limits l
+                    where l.id = e.limit_id)) as returned
+        from ended e cross join lateral (
+            select case when e.usage is null then 0 else least(
+                coalesce(sum(u.value::numeric), 0)
+                    + greatest((e.usage ->> 'output_token')::numeric, e.least_output), 1e12) end
+            -- Audio tokens are part of the input and output.
+            from jsonb_each_text(e.usage - 'audio_token' - 'output_token') u
+            where u.key like '%token') as t (used)
+        group by e.limit_id, e.counted_until
     loop
-        v_excess := case when p_usage is null then 0
-            else least(v_other + greatest(v_output, v_call.least_output), 1e12) end - v_call.tokens;
-        if v_excess > 0 then
-            perform devart_private.add_rate_usage(v_call.limit_id, 0, v_excess);
-        elsif v_excess < 0 or v_is_returned then
+        if v_second.excess > 0 then
+            perform devart_private.add_rate_usage(v_second.limit_id, 0, v_second.excess);
+        end if;
+        if v_second.unused > 0 or v_second.returned > 0 then
             update devart_private.rate_limit_usage u
-            set tokens = u.tokens + v_excess,
-                requests = u.requests - (v_is_returned and v_call.scope <> 'deployment')::int
-            where u.limit_id = v_call.limit_id and u.counted_until = v_call.counted_until;
+            set tokens = u.tokens - v_second.unused, requests = u.requests - v_second.returned
+            where u.limit_id = v_second.limit_id and u.counted_until = v_second.counted_until;
         end if;
     end loop;
 end
@@ -31884,6 +32429,30 @@ begin
 end
 $$;
 
+create or replace function devart_private.limits_of_call(p_call devart.model_calls)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array(
+        select l.id from devart_private.rate_limits l where l.id in (
+            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+end
+$$;
+
+-- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
+-- otherwise the client's.
+create or replace function devart_private.output_at_deployment(
+    p_call devart.model_calls, p_sent bigint, p_asked bigint
+)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_sent <> p_asked and p_call.route <> 'embeddings'
+            and devart_private.default_output_cap(p_call.deployment_id, 0, 1) is not null
+        then p_sent else p_asked end;
+end
+$$;
+
 -- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
 -- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
 create or replace function devart_private.hold_within_limits(
@@ -31894,11 +32463,9 @@ create or replace function devart_private.hold_within_limits(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := array(
-        select l.id from devart_private.rate_limits l where l.id in (
-            p_call.key_id, p_call.agent_id, p_call.project_id, p_call.deployment_id));
+    v_ids uuid[] := devart_private.limits_of_call(p_call);
     v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
-    v_output bigint := coalesce(p_asked_output, 0);
+    v_output bigint;
     v_answer jsonb;
     v_refusal jsonb;
 begin
@@ -31906,10 +32473,9 @@ begin
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-    elsif p_call.route <> 'embeddings' and devart_private.default_output_cap(
-        p_call.deployment_id, p_input_tokens, p_choices) is not null then
-        v_output := coalesce(p_most::bigint * p_choices, 0);
     end if;
+    v_output := devart_private.output_at_deployment(
+        p_call, coalesce(p_most::bigint * p_choices, 0), coalesce(p_asked_output, 0));
     v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
     if v_refusal is not null then
         return v_refusal;
@@ -32079,6 +32645,86 @@ begin
     where t.id = p_task_id and t.status = 'TODO';
     perform devart_private.pass_turn_on(p_task_id);
     return query select t.* from devart.tasks t where t.id = p_task_id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/464_limited_batches.sql ----
+
+begin;
+-- Rate limits for a batch of model calls. A limit takes all of its calls or none, and those that it
+-- does not take are decided one by one.
+
+-- What each call counts against each of its limits, as in count_limited_call.
+create or replace function devart_private.planned_usage(p_plans devart_private.planned_call[])
+returns table (limit_id uuid, call_id uuid, tokens bigint, least_output bigint)
+language plpgsql immutable rows 10
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select l.id, (p.call).id,
+        p.input_tokens
+            + case l.id when (p.call).deployment_id then p.sent_output else p.asked_output end,
+        case when l.id = (p.call).deployment_id and (p.call).route <> 'messages'
+            then p.sent_output else 0 end
+    from unnest(p_plans) p, unnest(p.limit_ids) as l (id);
+end
+$$;
+
+-- The calls whose limits all have room for the whole batch. Takes no lock.
+create or replace function devart_private.plans_within_limits(
+    p_plans devart_private.planned_call[]
+)
+returns devart_private.planned_call[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_full constant uuid[] := array(
+        select u.limit_id from devart_private.planned_usage(p_plans) u group by u.limit_id
+        having devart_private.refusal_by_limit(
+            (select l from devart_private.rate_limits l where l.id = u.limit_id),
+            least(sum(u.tokens), 1e18)::bigint, count(*)) is not null);
+begin
+    if v_full = '{}' then
+        return p_plans;
+    end if;
+    return array(select p from unnest(p_plans) p where not p.limit_ids && v_full);
+end
+$$;
+
+-- Locks the limits and counts calls that have their holds.
+-- Errors: DV429 if concurrent calls have taken the room. The gateway then asks begin_model_call.
+create or replace function devart_private.count_planned_calls(
+    p_plans devart_private.planned_call[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_locked constant uuid[] := array(
+        select l.id from devart_private.rate_limits l
+        where l.id = any (array(select unnest(p.limit_ids) from unnest(p_plans) p))
+        order by l.id for no key update);
+begin
+    if v_locked = '{}' then
+        return;
+    elsif cardinality(devart_private.plans_within_limits(p_plans)) < cardinality(p_plans) then
+        raise exception 'concurrent calls have reached a rate limit' using errcode = 'DV429';
+    end if;
+    with usage as (
+        select * from devart_private.planned_usage(p_plans) u where u.limit_id = any (v_locked)
+    ),
+    counted as (
+        select u.limit_id,
+            devart_private.add_rate_usage(u.limit_id, count(*), sum(u.tokens)::bigint) as until
+        from usage u group by u.limit_id
+    )
+    insert into devart_private.rate_limit_calls
+    select u.limit_id, u.call_id, c.until, u.tokens, u.least_output
+    from usage u join counted c using (limit_id);
+    perform devart_private.forget_rate_limited(
+        (p.call).task_id, (p.call).attempt, (p.call).request_digest)
+    from unnest(p_plans) p where p.limit_ids <> '{}';
 end
 $$;
 reset role;
@@ -42451,7 +43097,8 @@ end
 $$;
 
 create or replace trigger model_calls_trace after insert or update of outcome on devart.model_calls
-    for each row execute function devart_private.trace_call('model_call');
+    for each row when (new.outcome <> 'running')
+    execute function devart_private.trace_call('model_call');
 
 create or replace trigger tool_calls_trace after insert or update of outcome on devart.tool_calls
     for each row execute function devart_private.trace_call('tool_call');
@@ -43602,6 +44249,64 @@ begin
         end if;
     end if;
     return devart.release_charge(hold_id => hold_id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/781_complete_as_caller.sql ----
+
+begin;
+-- The API's batch of completions. It takes the caller on like the functions of 780_as_caller.sql.
+
+-- Completes the tasks, and returns the error of complete_task for each item (numbered from 1) that
+-- was not completed. An item that would have to wait for a lock gets 55P03 without a detail.
+-- Results are text, so that one which is not valid jsonb fails only its item.
+-- Errors: 42501 for a caller that may complete no task, and for a task token, with which the
+-- request could not be repeated.
+create or replace function devart_private.complete_tasks_as(
+    caller_role text, caller_claims text, task_ids uuid[], lease_tokens uuid[], results text[]
+)
+returns table (item int, code text, message text, detail text) language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
+declare
+    v_remaining int[];
+begin
+    caller_claims := set_config('request.jwt.claims', caller_claims, true);
+    caller_role := set_config('role', caller_role, true);
+    if devart.my_task_id() is not null then
+        raise exception 'a task token cannot complete a batch; use PUT /api/tasks/{id}/status'
+            using errcode = '42501', detail = '{"field": "scope"}';
+    end if;
+    -- complete_tasks gives all items of one task the same outcome.
+    if cardinality(task_ids) = (select count(distinct id) from unnest(task_ids) id) then
+        begin
+            v_remaining := array(
+                select c.ordinality
+                from devart.complete_tasks(task_ids, lease_tokens, results::jsonb[])
+                    with ordinality c
+                where c.outcome <> 'DONE');
+        exception when others then
+            null; -- The loop below finds the item at fault.
+        end;
+    end if;
+    if v_remaining is null then
+        -- Raises the errors that concern the caller rather than an item.
+        perform devart.complete_tasks('{}', '{}');
+        v_remaining := array(
+            select i from generate_subscripts(task_ids, 1) i order by task_ids[i], i);
+    end if;
+    -- One by one, locks are not taken in the usual order, so no wait may last.
+    perform set_config('lock_timeout', '5ms', true);
+    foreach item in array v_remaining loop
+        begin
+            perform devart.complete_task(task_ids[item], lease_tokens[item], results[item]::jsonb);
+        exception when others then
+            get stacked diagnostics
+                code = returned_sqlstate, message = message_text, detail = pg_exception_detail;
+            return next;
+        end;
+    end loop;
 end
 $$;
 reset role;
@@ -46414,7 +47119,7 @@ grant execute on function
     devart_private.outbox_depth(text),
     devart_private.create_task_as, devart_private.complete_task_as,
     devart_private.report_task_failure_as, devart_private.extend_lease_as,
-    devart_private.release_task_as,
+    devart_private.release_task_as, devart_private.complete_tasks_as,
     devart_private.begin_step_json_as, devart_private.complete_step_json_as,
     devart_private.agent_heartbeat_as, devart_private.charge_service_as,
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
@@ -46573,6 +47278,7 @@ grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
     devart_private.record_refused_call, devart_private.note_client_left,
+    devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
