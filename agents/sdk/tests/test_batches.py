@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import threading
 import uuid
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -147,6 +148,27 @@ def test_a_blocked_completion_does_not_hold_up_the_next(
         eventually(lambda: any(second.id in request.path for request in api.requests))
         assert not blocked.done()
         unblock.set()
+
+
+def test_a_spare_thread_has_no_state_of_earlier_tasks(api: StandIn, eventually: Eventually) -> None:
+    local = threading.local()
+    seen: list[tuple[str, bool]] = []
+
+    def handle(_: Task) -> None:
+        seen.append((threading.current_thread().name, hasattr(local, "used")))
+        local.used = True
+
+    def has_spare() -> bool:
+        return any(thread.name == "devart-spare" for thread in threading.enumerate())
+
+    api.offer(task_id="a")
+    with ThreadPoolExecutor(1) as threads, Client(api.url, "dva_key") as client:
+        running = threads.submit(client.run, handle, 2, 2)
+        eventually(has_spare)
+        api.offer(task_id="b")
+        assert running.result() == 2
+    assert sorted(seen) == [("devart-task-a", False), ("devart-task-b", False)]
+    eventually(lambda: not has_spare())
 
 
 def test_a_heartbeat_can_list_10000_leases(admin: Admin, agent: Agent, client: Client) -> None:

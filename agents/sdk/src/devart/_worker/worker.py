@@ -43,6 +43,7 @@ from devart._worker.heartbeat import Heartbeat
 from devart._worker.outcome import Outcome
 from devart._worker.signals import end_with_main_thread, forward_signals
 from devart._worker.source import TaskSource
+from devart._worker.spare_threads import SpareThreads
 from devart._worker.suspension import is_suspended
 from devart._worker.tracing import span
 
@@ -111,6 +112,7 @@ class Worker:
         self._max_tasks = max_tasks
         self._concurrency = concurrency
         self._slots = threading.Semaphore(concurrency)
+        self._threads = SpareThreads(min(concurrency, _MAX_CLAIM) if concurrency > 1 else 0)
         self._inbox: SimpleQueue[object] = SimpleQueue()
         # Reentrant: a handler of another signal may call `stop` in the midst of `stop`.
         self._starting = threading.RLock()
@@ -125,6 +127,7 @@ class Worker:
         try:
             self._work_until_finished()
         finally:
+            self._threads.close()
             self._source.close()
             self._runner.close()
         # The heartbeat may have met a bad key before the claim did.
@@ -257,6 +260,7 @@ class Worker:
             with self._gathering() if len(tasks) > 1 else nullcontext():
                 for task in tasks:
                     begun += self._begin(task)
+                self._threads.wait_until_running()
         finally:
             self._release_slots(room - begun)
 
@@ -310,11 +314,8 @@ class Worker:
 
     def _begin(self, task: Task) -> bool:
         """Begin to work on a task, or give it back; return whether it has a slot now."""
-        thread = threading.Thread(
-            target=self._work, args=(task,), name=f"devart-task-{task.id}", daemon=True
-        )
         with self._starting:
-            if not self._stopping.is_set() and _started(thread):
+            if not self._stopping.is_set() and self._started(task):
                 self._taken += 1
                 _log.info(
                     "task %s claimed: %s (%s, attempt %d)",
@@ -328,6 +329,14 @@ class Worker:
         # The next one would come at once, and have no thread either.
         self._stopping.wait(delay_seconds(4))
         return False
+
+    def _started(self, task: Task) -> bool:
+        try:
+            self._threads.start(lambda: self._work(task), f"devart-task-{task.id}")
+        except RuntimeError as error:  # the system has no more threads for us
+            _log.error("could not start a thread for a task: %s", error)
+            return False
+        return True
 
     def _work(self, task: Task) -> None:
         try:
@@ -505,12 +514,3 @@ def _seconds_until(moment: datetime | None) -> float | None:
         return None
     seconds = (moment - datetime.now(timezone.utc)).total_seconds()
     return min(max(seconds, 0.0), float(arguments.MAX_RETRY_AFTER_SECONDS))
-
-
-def _started(thread: threading.Thread) -> bool:
-    try:
-        thread.start()
-    except RuntimeError as error:  # the system has no more threads for us
-        _log.error("could not start a thread for a task: %s", error)
-        return False
-    return True
