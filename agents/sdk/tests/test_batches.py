@@ -16,7 +16,7 @@ import pytest
 from admin import Admin, Agent
 from flaky_server import problem
 from lossy import losing_answers
-from stand_in import StandIn, task_row
+from stand_in import StandIn, json_answer, task_row
 
 from devart import (
     AsyncAgentSDK,
@@ -29,6 +29,7 @@ from devart import (
 )
 from devart._transport.completions import Completions
 from devart._transport.transport import Transport
+from devart._worker.spare_threads import SpareThreads
 
 Eventually = Callable[[Callable[[], bool]], None]
 Gather = Callable[[int], list[int]]
@@ -169,6 +170,34 @@ def test_a_spare_thread_has_no_state_of_earlier_tasks(api: StandIn, eventually: 
         assert running.result() == 2
     assert sorted(seen) == [("devart-task-a", False), ("devart-task-b", False)]
     eventually(lambda: not has_spare())
+
+
+def test_closing_waits_for_a_spare_that_is_starting(
+    monkeypatch: pytest.MonkeyPatch, eventually: Eventually
+) -> None:
+    threads, start = SpareThreads(1), threading.Thread.start
+    starting, started = threading.Event(), threading.Event()
+
+    def start_late(thread: threading.Thread) -> None:
+        if thread.name == "devart-spare":
+            starting.set()
+            eventually(lambda: threads._most == 0)
+            started.set()
+        start(thread)
+
+    monkeypatch.setattr(threading.Thread, "start", start_late)
+    threads.start(lambda: None, "work")
+    eventually(starting.is_set)
+    threads.close()
+    assert started.is_set()
+
+
+def test_an_unreadable_response_loses_no_result(api: StandIn, gather: Gather) -> None:
+    api.script("complete", json_answer(status="DONE"))
+    sizes = gather(2)
+    with Client(api.url, "dva_key") as client:
+        assert all(call.result() for call in _complete(client, _made_up(2), [1, 2]))
+    assert (sizes, len(api.asked("status"))) == ([2], 2)
 
 
 def test_a_heartbeat_can_list_10000_leases(admin: Admin, agent: Agent, client: Client) -> None:
