@@ -42,6 +42,8 @@ export class Completions {
     }
     // A copy, since the application may change its object before the batch is sent.
     const { result } = JSON.parse(json) as { result?: unknown };
+    // Parsing rounds a long number that was written with `JSON.rawJSON`.
+    if (JSON.stringify({ result }) !== json) return sendAlone(lease, value);
     const batch = this.#batchFor(json.length);
     batch.characters += json.length;
     return new Promise((resolve) => batch.completions.push({ lease, result, resolve }));

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
 import { Heartbeat } from "../dist/heartbeat.js";
@@ -42,6 +43,16 @@ describe("batches", { timeout: 240_000 }, () => {
     const { ids, warnings } = await finishTogether([0, 1, 2], { before });
     assert.match(warnings.join(), new RegExp(`dropped the outcome of task ${ids[0]}`));
     for (const result of [1, 2]) await assertTask(ids[result], { status: "DONE", result });
+  });
+
+  test("a raw number keeps its digits", () => {
+    const program = `
+      import { Completions } from "${new URL("../dist/completions.js", import.meta.url)}";
+      const lease = { signal: {}, send: (_, body) => console.log(JSON.stringify(body.result)) };
+      await new Completions().complete(lease, JSON.rawJSON("9007199254740993"));`;
+    const flags = JSON.rawJSON ? [] : ["--harmony-json-parse-with-source"];
+    const sent = execFileSync(process.execPath, [...flags, "--input-type=module", "-e", program]);
+    assert.equal(String(sent).trim(), "9007199254740993");
   });
 
   const failures = {
