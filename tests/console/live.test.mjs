@@ -127,3 +127,26 @@ test("a filtered list announces what comes into it, once", async () => {
   await watcher.getByRole("row", { name: "Comes, too" }).waitFor();
   assert.equal(await news.count(), 0);
 });
+
+test("a change that overtakes a list's response is not lost", async () => {
+  await watcher.goto("/tasks?view=table");
+  await isLive(watcher);
+  await watcher.getByRole("row", { name: "Comes, too" }).waitFor();
+  sql("select devart.create_task('Overtaken')");
+  const news = watcher.getByRole("button", { name: "1 new" });
+  await news.waitFor();
+
+  const cancelled = (name) => watcher.getByRole("row", { name }).getByText("Cancelled");
+  await watcher.route(/\/api\/tasks\?/, async (route) => {
+    const response = await route.fetch();
+    // Changes arrive in order, so the visible row shows that the page has received both.
+    for (const title of ["Overtaken", "Comes, too"]) {
+      sql(`select devart.cancel_task(id) from devart.tasks where title = '${title}' and status = 'TODO'`);
+    }
+    await cancelled("Comes, too").waitFor();
+    await route.fulfill({ response });
+  });
+  await news.click();
+  await cancelled("Overtaken").waitFor();
+  await watcher.unrouteAll({ behavior: "ignoreErrors" });
+});

@@ -6,7 +6,7 @@ import { queryClient, queryKey, resourceOf } from "@/api/queries";
 import type { Answer, Optional, PathOf, Request } from "@/api/types";
 import { type Change, matches, merged, type Row } from "./change";
 import { useConnection } from "./connection";
-import { useLive } from "./live";
+import { useLive, withLaterChanges } from "./live";
 import { tableOf } from "./tables";
 
 const PAGE_ROWS = 100;
@@ -108,7 +108,7 @@ export function useList<P extends ListPath>(path: P, ...given: Optional<Request<
       const query = { limit: PAGE_ROWS, ...(key[2] as typeof request)?.query, cursor };
       const wish = { path: (key[2] as typeof request)?.path, query, signal };
       const read = api.get as unknown as (path: P, wish: object) => Promise<Page<RowOf<P>>>;
-      return read(path, wish);
+      return withLaterChanges(tableOf(resourceOf(path)), read(path, wish));
     },
     [path, key],
   );

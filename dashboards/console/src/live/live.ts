@@ -103,7 +103,23 @@ function leave(table: LiveTable, entry: Followed): void {
   if (channel) void socket().then((client) => client.removeChannel(channel));
 }
 
+/** For each request in flight, the changes that have arrived since it was sent. */
+const inFlight = new Set<Change[]>();
+
+/** The response, with the changes to `table` that overtook it. Paged lists would otherwise keep the older rows. */
+export async function withLaterChanges<T>(table: LiveTable | null, response: Promise<T>): Promise<T> {
+  const changes: Change[] = [];
+  inFlight.add(changes);
+  try {
+    const data = await response;
+    return changes.filter((it) => it.table === table && it.type !== "INSERT").reduce<unknown>(patched, data) as T;
+  } finally {
+    inFlight.delete(changes);
+  }
+}
+
 function apply(change: Change): void {
+  for (const changes of inFlight) changes.push(change);
   const { rows } = shownBy[change.table];
   for (const query of queryClient.getQueryCache().findAll({ queryKey: [rows] })) {
     const next = patched(query.state.data, change);
