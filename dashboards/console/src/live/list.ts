@@ -173,9 +173,9 @@ function useNews(
   // Of this list: with other filters it is another one.
   const [unseen, setUnseen] = useState({ key, ids: nobody });
   const ids = unseen.key === key ? unseen.ids : nobody;
-  const known = useRef({ key, rows, hasMore });
+  const known = useRef({ key, rows, hasMore, ids });
   useEffect(() => {
-    known.current = { key, rows, hasMore };
+    known.current = { key, rows, hasMore, ids };
   });
   const put = useCallback(
     (change: (ids: ReadonlySet<string>) => ReadonlySet<string>) =>
@@ -193,13 +193,15 @@ function useNews(
     async (isLate: boolean) => {
       const now = () => known.current;
       if (document.hidden || !now().rows) return;
+      const earlier = now().ids;
       const head = await load(null).catch(() => null);
       const { key: shown, rows, hasMore } = now();
       if (!head || !rows || shown !== key) return;
       const items = head.items as Row[];
       patchRows(path, items);
       if (isLate) dropRows(key, missing(rows, items));
-      put(() => newIn(items, rows, hasMore));
+      // Rows that were announced during the request may be missing from its response.
+      put((latest) => new Set([...newIn(items, rows, hasMore), ...[...latest].filter((id) => !earlier.has(id))]));
     },
     [load, path, key, put],
   );
