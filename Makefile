@@ -84,5 +84,5 @@ dist: devart
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
-	@test -x $(DEVART) || echo "The first start compiles devart. It takes up to 33 minutes on 2 cores."
+	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 33 minutes on 2 busy cores."
 	cargo build --release --locked --bin devart --bin devart-dev
