@@ -146,10 +146,13 @@ enum Command {
     /// List pending approvals
     Inbox(approval::Inbox),
     /// Approve a request
+    #[command(override_usage = approval::usage("approve", ""))]
     Approve(approval::Approve),
     /// Reject a request, with a reason
+    #[command(override_usage = approval::usage("reject", " <WHY>"))]
     Reject(approval::Refuse),
     /// Send a request back for changes
+    #[command(override_usage = approval::usage("revise", " <WHY>"))]
     Revise(approval::Refuse),
     /// Delegate a vote to another approver
     Delegate(approval::Delegate),

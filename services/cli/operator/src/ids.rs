@@ -24,6 +24,12 @@ impl FromStr for GivenId {
     }
 }
 
+impl From<Uuid> for GivenId {
+    fn from(id: Uuid) -> Self {
+        Self(id.to_string())
+    }
+}
+
 impl fmt::Display for GivenId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.0)

@@ -1,8 +1,9 @@
 //! `devart inbox`, `approve`, `reject`, `revise` and `delegate`: what waits for people, and votes.
 
+mod of_task;
 mod through_api;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 use devart_kit::invisible::is_invisible;
 use sqlx::types::Decimal;
@@ -36,7 +37,12 @@ pub struct Inbox {
 /// What is approved.
 #[derive(Debug, Args)]
 pub struct Approve {
-    id: GivenId,
+    /// Approval ID or its last 8 characters
+    #[arg(required_unless_present = "task", conflicts_with = "task")]
+    id: Option<GivenId>,
+    /// Decide the one pending approval of this task
+    #[arg(long, value_name = "ID")]
+    task: Option<GivenId>,
     /// For a budget request: approve this many dollars instead
     #[arg(long, value_name = "USD")]
     amount: Option<Decimal>,
@@ -50,10 +56,17 @@ pub struct Approve {
 /// What is refused or sent back.
 #[derive(Debug, Args)]
 pub struct Refuse {
-    id: GivenId,
+    // With --task, clap puts the reason here. Its `allow_missing_positional` would avoid that, but
+    // misreads `ID --as EMAIL WHY` and `ID -- WHY`.
+    /// Approval ID or its last 8 characters
+    #[arg(required_unless_present = "task")]
+    id: Option<String>,
     /// Reason shown to the requester
-    #[arg(value_parser = comment)]
-    why: String,
+    #[arg(value_parser = comment, required_unless_present = "task")]
+    why: Option<String>,
+    /// Decide the one pending approval of this task
+    #[arg(long, value_name = "ID")]
+    task: Option<GivenId>,
     #[command(flatten)]
     voter: Voter,
 }
@@ -77,6 +90,12 @@ struct Decision<'a> {
     comment: Option<&'a str>,
     delegate_to: Option<Uuid>,
     amount: Option<Decimal>,
+}
+
+/// The two forms of a command that takes an approval or `--task`, and then `rest`.
+pub fn usage(command: &str, rest: &str) -> String {
+    let start = format!("devart {command} [OPTIONS]");
+    format!("{start} <ID>{rest}\n       {start} --task <ID>{rest}")
 }
 
 fn comment(text: &str) -> Result<String, String> {
@@ -184,8 +203,12 @@ fn print_inbox(waiting: &[Waiting], troubles: &[Trouble], in_full: bool) {
 
 /// Votes for it.
 pub async fn approve(it: &Approve) -> Result<()> {
+    let approval = match &it.task {
+        Some(task) => of_task::pending(task).await?,
+        None => it.id.clone().context("give an approval id or --task")?,
+    };
     let decision = Decision {
-        approval: &it.id,
+        approval: &approval,
         name: "approve",
         comment: it.comment.as_deref(),
         amount: it.amount,
@@ -205,10 +228,25 @@ pub async fn revise(it: &Refuse) -> Result<()> {
 }
 
 async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
+    let (approval, why) = match (&it.task, &it.id, &it.why) {
+        (None, Some(id), Some(why)) => {
+            let parsed = id.parse::<GivenId>();
+            let parsed = parsed.map_err(|cause| anyhow!("invalid approval id {id:?}: {cause}"))?;
+            (parsed, why.clone())
+        }
+        (Some(task), Some(why), None) => {
+            let why = comment(why).map_err(|cause| anyhow!("invalid reason: {cause}"))?;
+            (of_task::pending(task).await?, why)
+        }
+        (Some(_), Some(_), Some(_)) => {
+            bail!("with --task, give only the reason, in quotes, and no approval id")
+        }
+        _ => bail!("the reason is missing. Run `devart {name} --task ID WHY`"),
+    };
     let decision = Decision {
-        approval: &it.id,
+        approval: &approval,
         name,
-        comment: Some(&it.why),
+        comment: Some(&why),
         amount: None,
         delegate_to: None,
     };

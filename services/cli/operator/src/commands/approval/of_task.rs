@@ -1,0 +1,51 @@
+//! `--task`: the approval that a task waits for.
+
+use anyhow::{Context, Result, bail};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::shortened;
+use crate::ids::GivenId;
+use crate::remote::Remote;
+use crate::table::plain;
+
+/// The id of the task's one pending approval.
+///
+/// It is always looked up through the API. The vote is then cast as for a given id, so an operator
+/// stays an operator, and does not become the admin account that may have created the task.
+pub(super) async fn pending(given: &GivenId) -> Result<GivenId> {
+    let remote = Remote::to_read().await?;
+    let id = remote.resolve(given, &["task"]).await?.to_string();
+    let task = remote.get(&format!("/api/tasks/{id}")).await;
+    let task = task.with_context(|| format!("could not read task {id}"))?;
+    let filter = json!({"status": "PENDING"});
+    let mut approvals = remote.list("/api/approvals", &filter).await?;
+    approvals.retain(|it| it["subject_id"] == id);
+    match approvals.as_slice() {
+        [approval] => {
+            warn!("Approval: {}", describe(approval));
+            Ok(GivenId::from(plain(&approval["id"]).parse::<Uuid>()?))
+        }
+        [] => bail!(
+            "task {id} has no pending approval: it is {}. Run `devart why {id}` for details",
+            plain(&task["status"])
+        ),
+        several => {
+            let described: Vec<String> = several.iter().map(describe).collect();
+            bail!(
+                "task {id} has {} pending approvals; give the id of one instead of --task: {}",
+                described.len(),
+                described.join(", ")
+            )
+        }
+    }
+}
+
+/// The id, the subject, and the summary if there is one.
+fn describe(approval: &Value) -> String {
+    let (id, subject) = (plain(&approval["id"]), plain(&approval["subject"]));
+    match approval["summary"].as_str() {
+        Some(summary) => format!("{id} ({subject}: {})", shortened(summary)),
+        None => format!("{id} ({subject})"),
+    }
+}
