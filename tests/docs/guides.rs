@@ -135,7 +135,13 @@ async fn steps() -> Result<()> {
 
 #[tokio::test]
 async fn approvals() -> Result<()> {
-    let printed = follow(include_str!("../../docs/guides/approvals.md")).await?;
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = db.person("admin").await?;
+    let token = admin.token().expect("a user has a token");
+    let before = format!("export DEVART_TOKEN={token}");
+    let guide = include_str!("../../docs/guides/approvals.md");
+    let printed = follow_with(&db, &api, guide, &before).await?;
     assert_eq!(printed.matches("running: kubectl").count(), 1, "{printed}");
     Ok(())
 }
