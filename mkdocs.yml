@@ -31,6 +31,8 @@ nav:
       - guides/steps.md
       - guides/logs.md
       - guides/budgets.md
+      - guides/metering.md
+      - guides/holds.md
       - guides/rate-limits.md
       - guides/costs.md
       - guides/projects.md

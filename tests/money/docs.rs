@@ -1,4 +1,4 @@
-//! The blocks of code in docs/guides/budgets.md run, and answer what they say.
+//! The blocks of code in the guides to budgets, metering and holds run, and answer what they say.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -11,7 +11,11 @@ use crate::support::api::Api;
 use crate::support::budget::{audit, service};
 use crate::support::documents::blocks;
 
-const DOCUMENT: &str = include_str!("../../docs/guides/budgets.md");
+const DOCUMENT: &str = concat!(
+    include_str!("../../docs/guides/budgets.md"),
+    include_str!("../../docs/guides/metering.md"),
+    include_str!("../../docs/guides/holds.md"),
+);
 
 /// What SQL says is answered: behind a statement, or rows of several columns on lines of their own.
 fn promised(sql: &str) -> Vec<&str> {
