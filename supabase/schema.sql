@@ -33571,7 +33571,7 @@ drop function if exists devart_private.return_embeddings(
 -- come again, later each time. pause_seconds: nothing that costs money is embedded for so long;
 -- null: one of them is to blame, so they come again at once, with fewer others. is_busy: the
 -- provider wants to be left alone, which puts its service off for everybody
--- (docs/guides/budgets.md, "A provider that asks to wait"). is_open: nobody knows what became of
+-- (docs/guides/metering.md, "Rate-limited providers"). is_open: nobody knows what became of
 -- the call, so it is repeated as it was. Errors: 42501 another login.
 create or replace function devart_private.return_embeddings(
     model text, digests bytea[], reason text, is_final boolean,
