@@ -64,6 +64,13 @@ nav:
       - operations/deploy.md
       - operations/compose.md
       - operations/helm.md
+      - operations/packages.md
+      - operations/images.md
+      - operations/local.md
+      - operations/database.md
+      - operations/secrets.md
+      - operations/network.md
+      - operations/console.md
       - operations/sizing.md
       - operations/upgrade.md
       - operations/backup.md
