@@ -17,6 +17,7 @@ mod files;
 mod github;
 mod health;
 mod limit;
+mod login;
 mod markdown;
 mod pull;
 mod recent_ids;
