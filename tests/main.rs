@@ -2,7 +2,7 @@
 //! dump and restore, the API, the SDK. One folder per area, one file per behaviour.
 //!
 //! Needs the extension installed (`devart setup`) and the services built
-//! (`cargo build --release --bins`); `make test` does both.
+//! (`cargo build --bins`); `make test` does both.
 
 mod support;
 

@@ -4,7 +4,7 @@
 //! up.
 //!
 //! `DEVART_CHAOS_TASKS` says how many (5,000 by default), `DEVART_CHAOS_SEED` repeats a run's disturbances:
-//! `DEVART_CHAOS_TASKS=100000 cargo test --release --locked -- chaos --nocapture`
+//! `DEVART_CHAOS_TASKS=100000 cargo test --locked -- chaos --nocapture`
 
 mod accounts;
 pub(crate) mod network;

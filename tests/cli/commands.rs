@@ -118,8 +118,8 @@ fn an_installed_devart_explains_the_commands_of_a_clone() -> Result<()> {
     command(&["up"])?.refused("not inside a devart clone");
     folder.write("pg_devart/Cargo.toml", "")?;
     command(&["down"])?.refused("make devart");
-    std::fs::create_dir_all(folder.path("target/release"))?;
-    let built = folder.path("target/release/devart-dev");
+    std::fs::create_dir_all(folder.path("target/debug"))?;
+    let built = folder.path("target/debug/devart-dev");
     std::os::unix::fs::symlink(program::path("devart-dev")?, built)?;
     assert!(command(&["down"])?.ok().stdout.contains("not running"));
     Ok(())

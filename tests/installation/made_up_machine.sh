@@ -21,6 +21,7 @@ END
 
 # All is built already, and cargo has nothing to do.
 mkdir -p cache/devart/target
+ln -s "$PWD/programs" cache/devart/target/debug
 ln -s "$PWD/programs" cache/devart/target/release
 cp "$("$1" --pkglibdir)/pg_devart.so" programs/libpg_devart.so
 program tools/cargo <<< '#!/bin/sh'

@@ -21,7 +21,7 @@ pub fn path(name: &str) -> Result<PathBuf> {
     let program = folder.join(name);
     if !program.exists() {
         bail!(
-            "{} is missing: cargo build --release -p {name}",
+            "{} is missing: cargo build --locked --bins",
             program.display()
         );
     }

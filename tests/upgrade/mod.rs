@@ -5,6 +5,8 @@
 //! right say nothing of what an old one keeps: a function under an old signature would still be
 //! there, and a way around every rule that its successor got.
 
+mod from_0_5;
+
 use std::path::Path;
 use std::process::Command;
 

@@ -33,14 +33,14 @@ fn find(command: &DevCommand) -> Result<PathBuf> {
     } = command
     {
         let status = Command::new("cargo")
-            .args(["build", "--release", "--locked", "--bin", PROGRAM])
+            .args(["build", "--locked", "--bin", PROGRAM])
             .current_dir(&layout.repo)
             .env("CARGO_TARGET_DIR", &target)
             .status()
             .context("could not run cargo; is Rust installed?")?;
         ensure!(status.success(), "could not compile {PROGRAM}");
     }
-    let built = target.join("release").join(PROGRAM);
+    let built = target.join("debug").join(PROGRAM);
     ensure!(
         built.exists(),
         "{PROGRAM} has not been built. Run `make devart` in {}",

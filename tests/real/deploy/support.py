@@ -16,7 +16,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 DEPLOY = ROOT / "services/deploy"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "devart"
-PROGRAMS = Path(os.environ.get("CARGO_TARGET_DIR") or CACHE / "target") / "release"
+PROGRAMS = Path(os.environ.get("CARGO_TARGET_DIR") or CACHE / "target") / "debug"
 VERSION = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 # Other tests take theirs from 12,000 on.
 _PORTS = iter(range(10_000, 12_000))
@@ -89,8 +89,8 @@ class Scratch(contextlib.ExitStack):
         """Return the directory of the packages: TEST_DIST, or else the current build, packed."""
         if "TEST_DIST" in os.environ:
             return Path(os.environ["TEST_DIST"]).resolve()
-        # Building the profile `dist` would compile everything again.
-        env = {**os.environ, "DEVART_PG": "15", "DIST_PROFILE": "release", **variables}
+        # Building the profile `release` would compile everything again.
+        env = {**os.environ, "DEVART_PG": "15", "DIST_PROFILE": "dev", **variables}
         run(DEPLOY / "packages/pack", self.path / "dist", env=env)
         return self.path / "dist"
 

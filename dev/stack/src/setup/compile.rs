@@ -1,8 +1,11 @@
-//! Compiling the programs and, where it is not current, the extension, in one run of cargo.
+//! Compiling the programs and, where it is not current, the extension.
 
 use std::ffi::OsString;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::thread::JoinHandle;
 
 use anyhow::{Context, Result};
 use devart_common::layout::{Layout, cache_dir, target_dir};
@@ -13,6 +16,12 @@ use crate::disk;
 use crate::postgres::Postgres;
 use crate::shell::run_watched;
 
+/// Cargo's directory for the profile of this program: `debug` for the quick profile, or `release`.
+pub const PROFILE_DIRECTORY: &str = env!("DEVART_PROFILE_DIRECTORY");
+
+/// The program that contains the built console.
+const EMBEDS_CONSOLE: &str = "devart-api";
+
 /// What became different.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Changed {
@@ -22,33 +31,70 @@ pub struct Changed {
     pub programs: bool,
 }
 
-/// Builds these programs, and the extension where it is not current; then copies and installs them.
-pub fn ensure(
-    layout: &Layout,
-    postgres: &Postgres,
-    programs: &[String],
-    stage: &Stage,
-    log: &Path,
-) -> Result<(Changed, String)> {
-    let with_extension = !extension::is_current(layout, postgres)?;
-    let target = target_dir()?;
-    if !target.exists() {
-        disk::require(&target, 5000, "compiling")?;
+/// Cargo, running in the background while the other stages install what they need.
+pub struct Build {
+    programs: Vec<String>,
+    prerequisites: Sender<Option<Postgres>>,
+    progress: Receiver<(u32, u32)>,
+    thread: JoinHandle<Result<()>>,
+}
+
+impl Build {
+    /// Starts with the programs that need neither Postgres' headers nor the console.
+    pub fn start(layout: &Layout, programs: Vec<String>) -> Result<Self> {
+        let target = target_dir()?;
+        if !target.exists() {
+            disk::require(&target, 5000, "compiling")?;
+        }
+        let (prerequisites, wait) = channel::<Option<Postgres>>();
+        let (report, progress) = channel();
+        let (layout, all) = (layout.clone(), programs.clone());
+        let thread = std::thread::spawn(move || {
+            let mut independent = all.clone();
+            independent.retain(|name| name != EMBEDS_CONSOLE);
+            build(&layout, &independent, None, &report)?;
+            build(&layout, &all, wait.recv()?.as_ref(), &report)
+        });
+        Ok(Self {
+            programs,
+            prerequisites,
+            progress,
+            thread,
+        })
     }
-    stage.note("compiling what changed");
-    let mut cargo = cargo(
-        layout,
-        &target,
-        programs,
-        with_extension.then_some(postgres),
-    )?;
-    run_watched(&mut cargo, log, |text| {
-        if let Some((done, all)) = progress(text) {
+
+    /// Lets it go on to the API, and to the extension if that is to be built for a Postgres.
+    pub fn proceed(&self, extension: Option<&Postgres>) {
+        // If cargo has failed, `finish` reports that.
+        let _ = self.prerequisites.send(extension.cloned());
+    }
+
+    /// Waits for cargo, then copies the programs and installs the extension.
+    pub fn finish(
+        self,
+        layout: &Layout,
+        extension: Option<&Postgres>,
+        stage: &Stage,
+        log: &Path,
+    ) -> Result<(Changed, String)> {
+        stage.note("compiling what changed");
+        for (done, all) in self.progress {
             stage.progress(format!("compiling, {done} of {all} crates"));
         }
-    })?;
-    let built = target.join("release");
-    if with_extension {
+        self.thread.join().unwrap_or_else(|it| resume_unwind(it))?;
+        install(layout, &self.programs, extension, log)
+    }
+}
+
+fn install(
+    layout: &Layout,
+    programs: &[String],
+    extension: Option<&Postgres>,
+    log: &Path,
+) -> Result<(Changed, String)> {
+    let built = target_dir()?.join(PROFILE_DIRECTORY);
+    let with_extension = extension.is_some();
+    if let Some(postgres) = extension {
         extension::install(layout, postgres, &built, log)?;
     }
     let mut changed = programs::copy(programs, &built, &layout.bin_dir())?;
@@ -70,19 +116,29 @@ pub fn ensure(
     ))
 }
 
-/// Never single packages: another selection gives the dependencies other features, and `make test`
-/// would compile them again. `tests/check/features.py` sees to it that these two give the same.
-fn cargo(
+fn build(
     layout: &Layout,
-    target: &Path,
     programs: &[String],
     extension: Option<&Postgres>,
-) -> Result<Command> {
+    report: &Sender<(u32, u32)>,
+) -> Result<()> {
+    let mut cargo = cargo(layout, programs, extension)?;
+    run_watched(&mut cargo, &layout.log_file("compile"), |text| {
+        if let Some(counts) = progress(text) {
+            let _ = report.send(counts);
+        }
+    })
+}
+
+/// Never single packages: another selection gives the dependencies other features, and `make test`
+/// would compile them again. `tests/check/features.py` sees to it that these two give the same.
+fn cargo(layout: &Layout, programs: &[String], extension: Option<&Postgres>) -> Result<Command> {
     let mut command = Command::new("cargo");
     command
         .current_dir(&layout.repo)
-        .args(["build", "--release", "--locked"])
-        .env("CARGO_TARGET_DIR", target)
+        .args(["build", "--locked"])
+        .args((PROFILE_DIRECTORY == "release").then_some("--release"))
+        .env("CARGO_TARGET_DIR", target_dir()?)
         // Cargo's bar, which counts crates, comes only to a terminal unless it is told its width.
         .envs([
             ("CARGO_TERM_PROGRESS_WHEN", "always"),

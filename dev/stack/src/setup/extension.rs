@@ -10,6 +10,7 @@ use devart_common::hash::{file_sha256, text_sha256, tree_sha256};
 use devart_common::layout::{Layout, cache_dir};
 use devart_common::random;
 
+use super::compile::PROFILE_DIRECTORY;
 use crate::postgres::Postgres;
 use crate::shell::{as_root, run_logged};
 
@@ -94,10 +95,11 @@ fn stamp_file(postgres: &Postgres) -> Result<PathBuf> {
     Ok(cache_dir()?.join(name))
 }
 
-/// The sources, the version that this command writes, and every installed file: another clone, or
+/// The sources, this command's version and profile, and every installed file: another clone, or
 /// an older command, may have installed over ours.
 fn stamp(sources: &str, postgres: &Postgres) -> Result<String> {
-    let mut stamp = format!("version {}\nsources {sources}\n", env!("CARGO_PKG_VERSION"));
+    let version = env!("CARGO_PKG_VERSION");
+    let mut stamp = format!("version {version}\nprofile {PROFILE_DIRECTORY}\nsources {sources}\n");
     for file in installed_files(postgres)? {
         stamp.push_str(&format!("{} {}\n", file.display(), file_sha256(&file)?));
     }

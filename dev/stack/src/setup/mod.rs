@@ -32,27 +32,27 @@ use devart_common::progress::stage;
 use crate::lock;
 pub use compile::Changed;
 
-/// Runs the stages from packages to the model that embeds. Starts nothing. `with_tests` adds what tests
-/// need. Gives what changed, so that running servers know to restart.
+/// Runs the stages, with cargo in the background. Starts no server. `with_tests` adds what tests
+/// need. Returns what changed, so that running servers know to restart.
 pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
     layout.create()?;
     let _lock = lock::wait_for_lock(&layout.run_dir().join("setup.lock"), || {
         say!("  waiting for another set-up of this clone to finish");
     })?;
     let log = layout.log_file("setup");
-    let postgres = stage("packages", |it| packages::ensure(layout, it, &log))?;
-    layout.create_state()?;
-    stage("pgvector", |it| pgvector::ensure(&postgres, it, &log))?;
-    stage("console", |it| {
-        console::ensure(layout, with_tests, it, &log)
-    })?;
     let programs = match with_tests {
         true => programs::names(),
         false => programs::of_installation(layout)?,
     };
-    let changed = stage("compile", |it| {
-        compile::ensure(layout, &postgres, &programs, it, &log)
+    let build = compile::Build::start(layout, programs)?;
+    let postgres = stage("packages", |it| packages::ensure(layout, it, &log))?;
+    layout.create_state()?;
+    stage("console", |it| {
+        console::ensure(layout, with_tests, it, &log)
     })?;
+    let extension = (!extension::is_current(layout, &postgres)?).then_some(&postgres);
+    build.proceed(extension);
+    stage("pgvector", |it| pgvector::ensure(&postgres, it, &log))?;
     stage("python", |it| python::ensure(layout, with_tests, it, &log))?;
     let has_new_model = stage("model", |it| embedding_model::ensure(layout, it))?;
     if with_tests {
@@ -63,6 +63,7 @@ pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
         stage("cargo-deny", |it| cargo_deny::ensure(it, &log))?;
         stage("tests", |_| lacking::record(layout))?;
     }
+    let changed = stage("compile", |it| build.finish(layout, extension, it, &log))?;
     Ok(Changed {
         // Its bridge has to start again.
         programs: changed.programs || has_new_model,

@@ -1,0 +1,1 @@
+-- What 0.6.0 declares differently from 0.5.0; tests/upgrade/mod.rs compares with a fresh 0.6.0.
