@@ -10,6 +10,7 @@ mod doctor;
 mod doctor_of_machine;
 mod life;
 mod reload;
+mod taken_port;
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, symlink};

@@ -8,8 +8,9 @@ use devart_common::layout::Layout;
 use devart_mocks::StandIn;
 
 use crate::bridges::{BRIDGES, Bridge};
-use crate::ports::Ports;
+use crate::ports::{Ports, Taken};
 use crate::rabbitmq::{self, Login};
+use crate::supervisor::record::PartStates;
 use crate::{gateway, mocks, realtime, supervisor};
 
 pub use devart_deployment::probe::{
@@ -23,20 +24,21 @@ pub async fn all(layout: &Layout) -> Result<Vec<PartHealth>> {
         Ports::recorded(&layout.ports_file()).context("no ports are recorded; run `devart up`")?;
     let database_url = installation.database_url()?;
     let mut outcomes = vec![
-        ("supervisor", supervisor(layout)),
+        ("supervisor", supervisor(layout, &ports)),
         ("postgres", postgres(database_url).await),
         ("migrations", migrations(database_url).await),
         ("rabbitmq", recorded_broker(&installation, &ports).await),
-        ("api", ready(installation.get("API_URL")?).await),
+        ("api", service(layout, &ports, "api").await),
     ];
     if realtime::is_part_of(layout)? {
-        let url = local_url(ports.of(realtime::PART)?);
-        outcomes.push((realtime::PART, ready(&url).await));
+        outcomes.push((
+            realtime::PART,
+            service(layout, &ports, realtime::PART).await,
+        ));
     }
-    let url = local_url(ports.of(gateway::PART)?);
-    outcomes.push((gateway::PART, ready(&url).await));
+    outcomes.push((gateway::PART, service(layout, &ports, gateway::PART).await));
     for it in &BRIDGES {
-        outcomes.push((it.part, bridge(it, &installation, &ports).await));
+        outcomes.push((it.part, bridge(layout, it, &installation, &ports).await));
     }
     Ok(outcomes
         .into_iter()
@@ -44,8 +46,34 @@ pub async fn all(layout: &Layout) -> Result<Vec<PartHealth>> {
         .collect())
 }
 
-async fn bridge(bridge: &Bridge, installation: &Installation, ports: &Ports) -> Result<String> {
-    let well = ready(&local_url(ports.of(bridge.part)?)).await?;
+/// Whether a service is ready, and the response came from this clone's process.
+pub async fn service(layout: &Layout, ports: &Ports, part: &str) -> Result<String> {
+    let response = ready(&local_url(ports.of(part)?)).await;
+    let process = recorded_parts(layout).get(part).and_then(|it| it.process);
+    ports.require_own(part, process.map(|it| it.pid))?;
+    response
+}
+
+/// Fails if another program has the port of a supervised part. Mocks have no other health check.
+pub fn require_own_ports(layout: &Layout, ports: &Ports) -> Result<()> {
+    for (part, state) in recorded_parts(layout) {
+        ports.require_own(&part, state.process.map(|it| it.pid))?;
+    }
+    Ok(())
+}
+
+fn recorded_parts(layout: &Layout) -> PartStates {
+    let recorded = supervisor::record::read(&layout.run_dir().join("parts.json"));
+    recorded.map(|it| it.parts).unwrap_or_default()
+}
+
+async fn bridge(
+    layout: &Layout,
+    bridge: &Bridge,
+    installation: &Installation,
+    ports: &Ports,
+) -> Result<String> {
+    let well = service(layout, ports, bridge.part).await?;
     Ok(match mocks::in_use(bridge, |name| installation.has(name)) {
         None => well,
         Some(StandIn {
@@ -54,10 +82,10 @@ async fn bridge(bridge: &Bridge, installation: &Installation, ports: &Ports) -> 
     })
 }
 
-fn supervisor(layout: &Layout) -> Result<String> {
+fn supervisor(layout: &Layout, ports: &Ports) -> Result<String> {
     let pid = supervisor::running(layout)?.context("not running")?;
-    let recorded = supervisor::record::read(&layout.run_dir().join("parts.json"));
-    let parts = recorded.map(|it| it.parts).unwrap_or_default();
+    require_own_ports(layout, ports)?;
+    let parts = recorded_parts(layout);
     let restarts: u32 = parts.values().map(|part| part.restarts).sum();
     Ok(format!(
         "pid {pid}, {} parts, {restarts} restarts",
@@ -85,18 +113,26 @@ pub async fn rabbitmq(port: u16, password: &str) -> Result<String> {
 const SUPERVISOR_START: Duration = Duration::from_secs(5);
 
 /// Asks again and again until the answer is good; fails early when the supervisor is gone, and when
-/// the password is wrong, which does not change by waiting.
+/// the password is wrong or the port is taken, which does not change by waiting.
 pub async fn wait<F>(layout: &Layout, name: &str, patience: Duration, ask: F) -> Result<String>
 where
     F: AsyncFn() -> Result<String>,
 {
     let started = Instant::now();
+    let mut taken_since = None;
     loop {
         let error = match ask().await {
             Ok(answer) => return Ok(answer),
             Err(error) => error,
         };
         if error.is::<WrongPassword>() {
+            return Err(error);
+        }
+        // A new process can listen a moment before the supervisor has recorded it.
+        taken_since = error
+            .is::<Taken>()
+            .then(|| taken_since.unwrap_or_else(Instant::now));
+        if taken_since.is_some_and(|it| it.elapsed() > SUPERVISOR_START) {
             return Err(error);
         }
         if started.elapsed() > SUPERVISOR_START && supervisor::running(layout)?.is_none() {

@@ -12,6 +12,7 @@ pub mod commands;
 pub mod disk;
 pub mod gateway;
 pub mod health;
+mod listeners;
 mod lock;
 pub mod logs;
 pub mod mocks;

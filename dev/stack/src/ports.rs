@@ -16,6 +16,7 @@ use devart_mocks::{mail, provider};
 
 use crate::bridges::BRIDGES;
 use crate::gateway;
+use crate::listeners;
 use crate::mocks;
 use crate::rabbitmq::NodePorts;
 use crate::realtime;
@@ -164,12 +165,13 @@ impl Ports {
         })
     }
 
-    /// The port of a bridge or of a stand-in.
+    /// The port of the API, another service or a mock.
     ///
     /// # Errors
     /// When it is newer than the last `devart up`.
     pub fn of(&self, part: &str) -> Result<u16> {
         let number = self.parts.get(part).copied();
+        let number = number.or((part == "api").then_some(self.api));
         number.with_context(|| format!("no port is recorded for {part}; run `devart up`"))
     }
 
@@ -199,11 +201,7 @@ impl Ports {
         let known = self.known().into_iter();
         known
             .filter(|(_, number)| !is_free(*number))
-            .map(|(port, number)| Taken {
-                number,
-                what: port.what.into_owned(),
-                variable: port.variable.into_owned(),
-            })
+            .map(|(port, number)| port.taken(number))
             .collect()
     }
 
@@ -216,18 +214,22 @@ impl Ports {
     pub fn require_free_except(&self, ours: Option<&Self>) -> Result<()> {
         let ours = ours.map(Self::known).unwrap_or_default();
         let is_foreign = |it: &Taken| ours.iter().all(|(_, number)| *number != it.number);
-        if let Some(Taken {
-            number,
-            what,
-            variable,
-        }) = self.taken().into_iter().find(is_foreign)
-        {
-            bail!(
-                "port {number} for {what} is used by another program; stop that program, or \
-                 choose another port: {variable}=NUMBER devart up"
-            );
+        match self.taken().into_iter().find(is_foreign) {
+            Some(taken) => Err(taken.into()),
+            None => Ok(()),
         }
-        Ok(())
+    }
+
+    /// Fails if a process other than `pid` listens on the port of the API, a service or a mock.
+    pub fn require_own(&self, part: &str, pid: Option<i32>) -> Result<(), Taken> {
+        let mut ports = parts().into_iter().chain([("api", API)]);
+        let port = ports.find(|(name, _)| *name == part);
+        match (port, self.of(part)) {
+            (Some((_, port)), Ok(number)) if listeners::is_foreign(number, pid) => {
+                Err(port.taken(number))
+            }
+            _ => Ok(()),
+        }
     }
 }
 
@@ -242,7 +244,28 @@ pub struct Taken {
     pub variable: String,
 }
 
+impl std::fmt::Display for Taken {
+    fn fmt(&self, f: &mut std::fmt::Formatter) -> std::fmt::Result {
+        write!(
+            f,
+            "port {} for {} is used by another program; stop that program, or choose another \
+             port: {}=NUMBER devart up",
+            self.number, self.what, self.variable
+        )
+    }
+}
+
+impl std::error::Error for Taken {}
+
 impl Port {
+    fn taken(self, number: u16) -> Taken {
+        Taken {
+            number,
+            what: self.what.into_owned(),
+            variable: self.variable.into_owned(),
+        }
+    }
+
     fn choose(
         &self,
         environment: &BTreeMap<String, String>,

@@ -17,7 +17,7 @@ use sqlx::{Connection, PgConnection};
 
 use crate::bridges::BRIDGES;
 use crate::health::WrongPassword;
-use crate::ports::Ports;
+use crate::ports::{Ports, Taken};
 use crate::postgres::{Choice, Postgres};
 use crate::setup::{console, extension, packages, pgvector};
 use crate::{disk, health, mocks, supervisor};
@@ -290,6 +290,9 @@ fn way_out(part: &str, error: &anyhow::Error) -> String {
         _ if format!("{error:#}").contains("run devart migrate") => "devart migrate".to_owned(),
         // It sets the password that is recorded.
         _ if error.is::<WrongPassword>() => "devart up".to_owned(),
+        _ if let Some(taken) = error.downcast_ref::<Taken>() => {
+            format!("{}=NUMBER devart up", taken.variable)
+        }
         "supervisor" => "devart up".to_owned(),
         name => format!("devart down; devart up    (details: devart logs {name})"),
     }

@@ -15,6 +15,7 @@ use sqlx::Connection;
 use crate::bridges::{BRIDGES, Bridge};
 use crate::cluster::OWNER;
 use crate::health::WrongPassword;
+use crate::ports::Ports;
 use crate::postgres::Choice;
 use crate::secrets::{API_ROLE, GRAFANA_ROLE, Secrets};
 use crate::{gateway, health, realtime, setup, supervisor};
@@ -67,13 +68,13 @@ pub async fn run(
     bring_up_to_date(&database_url, &secrets).await?;
     secrets.write(layout, &ports)?;
     supervisor::database_is_migrated(layout)?;
-    wait_for_service(layout, "api", ports.api).await?;
+    wait_for_service(layout, &ports, "api").await?;
     if realtime::is_part_of(layout)? {
-        wait_for_service(layout, realtime::PART, ports.of(realtime::PART)?).await?;
+        wait_for_service(layout, &ports, realtime::PART).await?;
     }
-    wait_for_service(layout, gateway::PART, ports.of(gateway::PART)?).await?;
+    wait_for_service(layout, &ports, gateway::PART).await?;
     for bridge in &BRIDGES {
-        wait_for_service(layout, bridge.part, ports.of(bridge.part)?).await?;
+        wait_for_service(layout, &ports, bridge.part).await?;
     }
     let demonstrated = demonstrate(&database_url).await;
     summary::print(layout, &ports, &secrets);
@@ -144,11 +145,11 @@ async fn answer_of_broker(layout: &Layout, servers: &Servers) -> Result<String> 
     .await
 }
 
-async fn wait_for_service(layout: &Layout, name: &'static str, port: u16) -> Result<()> {
+async fn wait_for_service(layout: &Layout, ports: &Ports, name: &'static str) -> Result<()> {
     let stage = Stage::begin(name);
-    let url = health::local_url(port);
     let ready = health::wait(layout, name, SERVICE_PATIENCE, async || {
-        health::ready(&url).await
+        health::require_own_ports(layout, ports)?;
+        health::service(layout, ports, name).await
     })
     .await;
     stage.end(ready.map(|what| ((), what)))
