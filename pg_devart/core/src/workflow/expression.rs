@@ -404,29 +404,30 @@ mod tests {
         }
     }
 
-    /// With a clock: many of these took from seconds to hours when values were lazy.
+    /// Without the work budget, these would take from seconds to hours.
     #[test]
-    fn no_expression_takes_long() {
+    fn an_expensive_expression_is_refused() {
         let rows = vec![vec![1; 100]; 20_000];
         let singles = vec![[1]; 80_000];
         let context = json!({"tasks": {"plan": {"result": {"rows": rows, "singles": singles}}}});
+        let sum = "(tasks.plan.result.singles | sum(start=[]) | length) == 80000";
+        assert_eq!(condition(sum, &context), Ok(true));
         for text in [
-            "(tasks.plan.result.singles | sum(start=[]) | length) == 80000",
             "(([[1]*1000000]*1000000)|sum(start=[])|length) > 1",
             "'x' * 100000000 == 'y'",
+        ] {
+            let told = refusal(condition(text, &context));
+            assert!(told.contains("cannot be used in arithmetic"), "{told}");
+        }
+        for text in [
             "tasks.plan.result.rows == tasks.plan.result.rows",
             "tasks.plan.result.rows | map('default', 1) | unique | sort | length == 1",
             "tasks.plan.result.rows | map('join', tasks.plan.result.rows | join) | length == 1",
             "tasks.plan.result.rows | select('in', tasks.plan.result.rows) | length == 1",
             "(tasks.plan.result.rows | join | replace('1', 'x' ~ tasks.plan.result.rows)) == ''",
         ] {
-            let began = std::time::Instant::now();
             let result = condition(text, &context);
-            assert!(
-                began.elapsed().as_secs() < 2,
-                "{text}: {result:?} {:?}",
-                began.elapsed()
-            );
+            assert_eq!(result, Err(ExpressionError::TooMuchWork), "{text}");
         }
         let told = refusal(list("tasks.plan.result.singles", &context));
         assert_eq!(told, "produces 80000 elements, but max_items is 1000");

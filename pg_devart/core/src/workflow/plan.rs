@@ -302,17 +302,19 @@ mod tests {
         let mut template = planning("t");
         template.for_each = Some("tasks.plan.result.l".to_owned());
         template.max_items = Some(10_000);
-        for (title, description, payload) in [
-            ("t", None, json!({"text": in_each})),
-            ("t", Some("y".repeat(60_000)), json!({})),
-            (in_each, None, json!({})),
+        let too_large = "more than 16 MiB of tasks";
+        for (title, description, payload, cause) in [
+            ("t", None, json!({"text": in_each}), too_large),
+            ("t", Some("y".repeat(60_000)), json!({}), too_large),
+            (in_each, None, json!({}), "too expensive to render"),
         ] {
             template.title_template = title.to_owned();
             template.description_template = description;
             template.payload_template = payload;
-            let began = std::time::Instant::now();
-            assert!(matches!(plan(&template, &context), Plan::Failed(_)));
-            assert!(began.elapsed().as_secs() < 2);
+            let Plan::Failed(reason) = plan(&template, &context) else {
+                panic!("the plan did not fail with: {cause}");
+            };
+            assert!(reason.contains(cause), "{reason}");
         }
     }
 
