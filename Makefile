@@ -1,14 +1,13 @@
 # Each target is a line or two that can be run by hand. CARGO_TARGET_DIR is shared by all clones of one user.
 export CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/devart/target
-DEVART = $(CARGO_TARGET_DIR)/release/devart
+# Cargo's profile: `dev` compiles quickly, and `release` is fully optimized.
+PROFILE = dev
+DEVART = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)/devart
 # Without cached bytecode, each Python test would compile its libraries again.
 unexport PYTHONDONTWRITEBYTECODE
-# Most tests wait most of the time: for leases, for servers, for each other.
-export RUST_TEST_THREADS ?= $(shell nproc | awk '{ print $$1 < 4 ? 4 : $$1 }')
-# The tests of `make test-slow` and `make test-real`, as filters on names.
-SLOW = $(shell grep -v '^\#' tests/slow.txt)
-REAL = real::
-.PHONY: up down demo test test-slow test-real test-assertions extension-sql check fmt docs docs-site bench dist devart
+RUN_TESTS = python3 -B tests/lanes/run.py --profile=$(PROFILE) $(1) --matching $(TESTS)
+.PHONY: up down demo test test-all test-slow test-nightly test-real test-tools test-assertions \
+	extension-sql check fmt docs docs-site bench dist devart
 
 # A working control plane, from nothing. `devart up --foreground` stays in front.
 up: devart
@@ -21,37 +20,44 @@ down: devart
 demo: devart
 	$(DEVART) demo
 
-# Installs what the tests need, then runs the unit tests and every feature end to end. With
-# TESTS=lease:: it runs the tests of any lane whose names have that.
+# Unit tests, the core rules, and one end-to-end test of each part. tests/lanes/lanes.txt has the
+# lanes. With TESTS=lease:: it runs the tests of any lane whose names contain that.
 # DEVART_PG=17 or DEVART_PG=/path/of/pg_config chooses another installed PostgreSQL than the newest of
 # Debian's packages.
-test: devart
-	$(DEVART) setup --tests
-	cargo test --release --locked --no-fail-fast -- $(or $(TESTS),$(addprefix --skip ,$(SLOW) $(REAL)))
+test: test-tools
+	$(call RUN_TESTS,quick)
 
-# Chaos, model tests, race loops, hostile-value sweeps, installation and Kubernetes.
-test-slow: devart
-	$(DEVART) setup --tests
-	cargo test --release --locked --no-fail-fast -- $(SLOW) --skip $(REAL)
+# Every test that CI runs.
+test-all: test-tools
+	$(call RUN_TESTS,quick slow)
+
+# What `make test-all` adds to `make test`.
+test-slow: test-tools
+	$(call RUN_TESTS,slow)
+
+# The tests that do not fit into CI's time.
+test-nightly: test-tools
+	$(call RUN_TESTS,nightly)
 
 # Third-party programs with large downloads. Needs micromamba.
-test-real: devart
+test-real: test-tools
+	$(call RUN_TESTS,real)
+
+test-tools: devart
 	$(DEVART) setup --tests
-	cargo test --release --locked --test devart -- $(REAL)
 
 # The same with a PostgreSQL that checks itself while it runs; builds it at the first time.
 test-assertions: devart
-	$(DEVART) with-assertions $(MAKE) test test-slow
+	$(DEVART) with-assertions $(MAKE) test-all
 
 # Writes pg_devart/sql/ from the library, after a change of a native function's signature.
 extension-sql: devart
 	$(DEVART) setup
-	cargo run --release --locked --bin devart-extension-sql
+	cargo run --profile=$(PROFILE) --locked --bin devart-extension-sql
 	$(DEVART) setup
 
 # Installs what the checks need, then runs all of them. Some by name: tests/check/run NAME...
-check: devart
-	$(DEVART) setup --tests
+check: test-tools
 	tests/check/run
 
 fmt:
@@ -59,8 +65,7 @@ fmt:
 	test ! -x .devart/venv/bin/ruff || .devart/venv/bin/ruff format $$(python3 tests/check/repository.py '*.py')
 
 # Regenerates docs/reference from the programs, the SDK and this clone's database, which it starts.
-docs: devart
-	$(DEVART) setup --tests
+docs: test-tools
 	$(DEVART) up --no-demo
 	. .devart/env && PATH="$(dir $(DEVART)):$$PATH" .devart/venv/bin/python tests/docs/reference/generate.py
 
@@ -71,18 +76,21 @@ docs-site:
 	.devart/docs-venv/bin/mkdocs build
 
 # Speed as ratios against bare SQL in the same run.
-bench: devart
-	$(DEVART) setup
+bench:
+	$(MAKE) devart PROFILE=release
+	$(CARGO_TARGET_DIR)/release/devart setup
 	cargo build --release --locked --bin devart-kubernetes
 	cargo run --release --locked --bin devart-bench
 
 # Debian packages, a tarball and the SDK's wheel, in dist/. See docs/operations/deploy.md.
-dist: devart
-	services/deploy/packages/build
+dist: PACKED = $(or $(filter dev,$(DIST_PROFILE)),release)
+dist:
+	$(MAKE) devart PROFILE=$(PACKED)
+	services/deploy/packages/build $(PACKED)
 	services/deploy/packages/pack
 
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
 # The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
 devart:
-	@test -x $(DEVART) || echo "The first start compiles devart. It takes about 33 minutes on 2 busy cores."
-	cargo build --release --locked --bin devart --bin devart-dev
+	@test -x $(DEVART) || echo "The first start compiles devart. README.md says how long that takes."
+	cargo build --profile=$(PROFILE) --locked --bin devart --bin devart-dev

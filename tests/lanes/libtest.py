@@ -1,0 +1,91 @@
+"""Builds and runs the test programs of Rust's test harness, and times each test."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+_RESULT = re.compile(r"test (\S+)(?: - should panic)? \.\.\. (ok|FAILED|ignored)")
+
+
+class Program(NamedTuple):
+    """A compiled test target."""
+
+    name: str
+    executable: str
+    directory: Path
+    is_integration: bool
+
+    def tests(self) -> list[str]:
+        """Return the names of its tests."""
+        listed = subprocess.check_output([self.executable, "--list", "--format=terse"], text=True)
+        return [line.removesuffix(": test") for line in listed.splitlines()]
+
+
+class Result(NamedTuple):
+    """How one test ended."""
+
+    test: str
+    outcome: str
+    seconds: float
+
+
+@dataclass
+class Report:
+    """The results of test programs, and the output of those that failed."""
+
+    results: list[Result] = field(default_factory=list)
+    failures: list[str] = field(default_factory=list)
+
+
+def build(profile: str) -> list[Program]:
+    """Compile all test targets. Exit if cargo fails."""
+    command = ["cargo", "test", "--locked", "--no-run", f"--profile={profile}"]
+    command.append("--message-format=json-render-diagnostics")
+    cargo = subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True)
+    if cargo.returncode:
+        sys.exit(cargo.returncode)
+    return [
+        Program(
+            name=message["target"]["name"],
+            executable=message["executable"],
+            directory=Path(message["manifest_path"]).parent,
+            is_integration=message["target"]["kind"] == ["test"],
+        )
+        for message in map(json.loads, cargo.stdout.splitlines())
+        if message.get("executable") and message["profile"]["test"]
+    ]
+
+
+def run(program: Program, tests: list[str], threads: int, report: Report) -> None:
+    """Run these tests, print a line for each, and add them to the report."""
+    if not tests:
+        return
+    # The harness reports times only on a nightly compiler. It starts tests in alphabetical order,
+    # each as soon as a thread is free, so the nth test starts when the one `threads` earlier ends.
+    position = {test: index for index, test in enumerate(sorted(tests))}
+    starts = [time.monotonic()] * threads
+    prefix = "" if program.is_integration else f"{program.name}: "
+    output = []
+    command = [program.executable, f"--test-threads={threads}", "--color=never", "--exact", *tests]
+    with subprocess.Popen(
+        command, cwd=program.directory, stdout=subprocess.PIPE, text=True, errors="replace"
+    ) as process:
+        for line in process.stdout or ():
+            found = _RESULT.search(line)
+            if not found or found[1] not in position:
+                output.append(line)
+                continue
+            starts.append(time.monotonic())
+            seconds = starts[-1] - starts[min(position.pop(found[1]), len(starts) - 1)]
+            report.results.append(Result(prefix + found[1], found[2], seconds))
+            print(f"{line.rstrip()} ({seconds:.1f} s)\n", end="", flush=True)
+    if process.returncode:
+        summary = f"{program.name} exited with {process.returncode}; {len(position)} did not finish"
+        report.failures.append("".join(output) + summary)

@@ -1,0 +1,104 @@
+"""Runs the tests of some lanes, and records the time of each in `.devart/test-times/`."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import lanes
+import libtest
+
+_TIMES = Path(__file__).resolve().parents[2] / ".devart/test-times"
+_CORES = len(os.sched_getaffinity(0))
+# Most tests wait part of the time, for leases and servers.
+_THREADS = int(os.environ.get("RUST_TEST_THREADS") or max(4, _CORES))
+# Browser tests have their own process and threads, so that none blocks other tests by waiting.
+_BROWSER_TESTS = "console::"
+_BROWSERS = 1 if _CORES < 4 else 2
+
+Job = tuple[libtest.Program, list[str], int]
+
+
+def main() -> int:
+    """Return the exit code."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("lanes", nargs="+", choices=lanes.LANES)
+    parser.add_argument("--profile", default="dev")
+    parser.add_argument("--matching", nargs="*", default=[], help="select by name, from any lane")
+    arguments = parser.parse_args()
+
+    def is_selected(test: str, lane: str) -> bool:
+        if arguments.matching:
+            return any(text in test for text in arguments.matching)
+        return lane in arguments.lanes
+
+    queue: list[Job] = []
+    side_queue: list[Job] = []
+    lane_of: dict[str, str] = {}
+    for program in libtest.build(arguments.profile):
+        if not program.is_integration:
+            tests = [it for it in program.tests() if is_selected(it, "quick")]
+            side_queue.append((program, tests, _CORES))
+            continue
+        lane_of = lanes.assign(program.tests(), lanes.FILE.read_text())
+        tests = [it for it, lane in lane_of.items() if is_selected(it, lane)]
+        browser_tests = [it for it in tests if it.startswith(_BROWSER_TESTS)]
+        queue.append((program, [it for it in tests if it not in browser_tests], _THREADS))
+        side_queue.append((program, browser_tests, _BROWSERS))
+
+    started = time.monotonic()
+    report = _run(queue, side_queue)
+    _record(report, "matching" if arguments.matching else "-".join(arguments.lanes))
+    _summarize(report, time.monotonic() - started)
+    if report.failures or not report.results:
+        return 1
+    if arguments.lanes == ["quick"] and not arguments.matching:
+        print(
+            f"`make test-all` adds {Counter(lane_of.values())['slow']} tests: races, chaos, sweeps,"
+            " upgrades, installation,\nand the rest of the bridges, SDKs and console."
+        )
+    return 0
+
+
+def _run(*queues: list[Job]) -> libtest.Report:
+    """Run the queues side by side, and the jobs of each in order."""
+    report = libtest.Report()
+
+    def work(jobs: list[Job]) -> None:
+        for job in jobs:
+            libtest.run(*job, report)
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(work, queues))
+    return report
+
+
+def _record(report: libtest.Report, name: str) -> None:
+    slowest_first = sorted(report.results, key=lambda it: -it.seconds)
+    _TIMES.mkdir(parents=True, exist_ok=True)
+    lines = (f"{it.seconds:.2f}\t{it.outcome}\t{it.test}\n" for it in slowest_first)
+    (_TIMES / f"{name}.tsv").write_text("".join(lines))
+
+
+def _summarize(report: libtest.Report, seconds: float) -> None:
+    for failure in report.failures:
+        print(failure)
+    counts = Counter(it.outcome for it in report.results)
+    print(
+        f"\n{counts['ok']} passed, {counts['FAILED']} failed, {counts['ignored']} skipped"
+        f" in {seconds:.0f} s. The time of each test is in .devart/test-times/."
+    )
+    if not report.results:
+        print("No test was selected.")
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except lanes.LaneError as error:
+        sys.exit(f"tests/lanes/lanes.txt does not match the tests:\n{error}")
