@@ -26,10 +26,12 @@ pub async fn check(world: &World) -> Result<()> {
             );
         }
     }
-    let billed: i64 =
-        sqlx::query_scalar("select count(*) from devart.service_registry where spent_usd > 0")
-            .fetch_one(&world.pool)
-            .await?;
+    let billed: i64 = sqlx::query_scalar(
+        "select count(*) from devart.service_registry
+         where spent_usd > 0 and id not in (select id from devart.models)",
+    )
+    .fetch_one(&world.pool)
+    .await?;
     ensure!(billed == 2, "{billed} services were billed, not both");
     say(&format!(
         "{} holds settled, {told} of them told of",

@@ -1,12 +1,13 @@
 //! Tasks, runs of workflows and pull requests over RabbitMQ while everything around them dies and rows
 //! among them are poisoned: each task is finished, none twice, none is lost, no saved step is paid
 //! again, no check run is left without a conclusion, each poisoned row is set aside, and the money adds
-//! up.
+//! up. Model calls go through the gateway meanwhile (calls.rs).
 //!
 //! `DEVART_CHAOS_TASKS` says how many (5,000 by default), `DEVART_CHAOS_SEED` repeats a run's disturbances:
 //! `DEVART_CHAOS_TASKS=100000 cargo test --locked -- chaos --nocapture`
 
 mod accounts;
+mod calls;
 pub(crate) mod network;
 mod poison;
 mod pulls;
@@ -24,6 +25,7 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use uuid::Uuid;
 
 use crate::support::wait::within;
+use calls::Calls;
 use poison::Poison;
 use pulls::Pulls;
 use runs::Runs;
@@ -44,6 +46,7 @@ async fn every_task_is_finished_once_whatever_dies_meanwhile() -> Result<()> {
     let mut more = More {
         runs: Runs::prepare(&world).await?,
         pulls: Pulls::prepare(&world).await?,
+        calls: Calls::prepare(&world).await?,
     };
     let started = Instant::now();
     disturb_while_working(&mut world, tasks, &mut more, &mut poison, &mut random).await?;
@@ -53,16 +56,19 @@ async fn every_task_is_finished_once_whatever_dies_meanwhile() -> Result<()> {
         "{tasks} tasks took {:.0} s",
         started.elapsed().as_secs_f64()
     ));
+    more.calls.finish(&world).await;
     poison.check(&world.pool).await?;
     more.runs.check(&world).await?;
     more.pulls.check(&world.github).await?;
+    more.calls.check(&world).await?;
     check(&world, tasks as i64, poison.tasks() as i64).await
 }
 
-/// What else becomes tasks.
+/// The work beside plain tasks.
 struct More {
     runs: Runs,
     pulls: Pulls,
+    calls: Calls,
 }
 
 fn number(variable: &str) -> Result<Option<u64>> {
@@ -97,6 +103,7 @@ async fn disturb_while_working(
         world.create_tasks(share, random).await;
         left -= share;
         pause(random, 0..1_000).await;
+        more.calls.start(world).await;
         say(&format!("{disturbance:?}"));
         world.disturb(*disturbance, random).await?;
     }

@@ -1,4 +1,5 @@
-//! What the chaos happens to: database, API, broker, bridges and consumers, all of them real processes.
+//! What the chaos happens to: database, API, gateway, broker, bridges and consumers, all of them
+//! real processes.
 
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -21,6 +22,7 @@ use crate::support::bridge::Bridge;
 use crate::support::broker::Broker;
 use crate::support::budget;
 use crate::support::cluster::{self, DATABASE, Own};
+use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::github_bridge::GithubBridge;
 use crate::support::wait::eventually;
 
@@ -45,6 +47,7 @@ pub enum Disturbance {
     BridgeKilled,
     GithubBridgeKilled,
     ApiKilled,
+    GatewayKilled,
     BrokerKilled,
     BrokerRestarted,
     PostgresCrashed,
@@ -58,10 +61,11 @@ pub enum Disturbance {
 }
 
 impl Disturbance {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::BridgeKilled,
         Self::GithubBridgeKilled,
         Self::ApiKilled,
+        Self::GatewayKilled,
         Self::BrokerKilled,
         Self::BrokerRestarted,
         Self::PostgresCrashed,
@@ -72,10 +76,11 @@ impl Disturbance {
         Self::NetworkSilent,
     ];
     /// Those that are over in a moment.
-    pub const QUICK: [Self; 6] = [
+    pub const QUICK: [Self; 7] = [
         Self::BridgeKilled,
         Self::GithubBridgeKilled,
         Self::ApiKilled,
+        Self::GatewayKilled,
         Self::ConsumerKilled,
         Self::NetworkCut,
         Self::PostgresCrashed,
@@ -89,6 +94,9 @@ pub struct World {
     github_bridge: Option<GithubBridge>,
     /// What people see on pull requests.
     pub github: StandIn,
+    /// It has another address after each restart.
+    pub gateway: Gateway,
+    pub provider: MockProvider,
     api: Api,
     broker: Broker,
     pub pool: PgPool,
@@ -120,11 +128,14 @@ impl World {
         .execute(&pool)
         .await?;
         let database = cluster.authenticator_url(DATABASE);
+        let provider = MockProvider::start(0).await?;
         let mut world = Self {
             consumers: Vec::new(),
             bridge: None,
             github_bridge: None,
             github: StandIn::start().await?,
+            gateway: start_gateway(&cluster, &provider).await?,
+            provider,
             api: Api::start_with(&database, &[]).await?,
             broker: Broker::start().await?,
             service: services(&pool).await?,
@@ -237,6 +248,11 @@ impl World {
                 pause(random, 0..1_000).await;
                 self.api.resume().await?;
             }
+            Disturbance::GatewayKilled => {
+                self.gateway.kill();
+                pause(random, 0..1_000).await;
+                self.gateway = start_gateway(&self.cluster, &self.provider).await?;
+            }
             Disturbance::BrokerKilled => {
                 self.broker.kill().await;
                 self.broker.resume().await?;
@@ -286,6 +302,12 @@ impl World {
         }
         Ok(entries)
     }
+}
+
+/// Its holds are as short as the leases here.
+async fn start_gateway(cluster: &Own, provider: &MockProvider) -> Result<Gateway> {
+    let variables = [("GATEWAY_HOLD_SECONDS", "5")];
+    Gateway::start_at(&cluster.gateway_url(DATABASE), &provider.url, &variables).await
 }
 
 /// Gives its key.

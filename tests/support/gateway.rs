@@ -39,12 +39,21 @@ impl Gateway {
         provider_url: &str,
         variables: &[(&str, &str)],
     ) -> Result<Self> {
+        Self::start_at(&db.gateway_url(), provider_url, variables).await
+    }
+
+    /// The same on any database.
+    pub async fn start_at(
+        database_url: &str,
+        provider_url: &str,
+        variables: &[(&str, &str)],
+    ) -> Result<Self> {
         let port = ports::any_free()?;
         let url = format!("http://127.0.0.1:{port}");
         let child = Command::new(program::path("devart-gateway")?)
             .env_clear()
             .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
-            .env("GATEWAY_DATABASE_URL", db.gateway_url())
+            .env("GATEWAY_DATABASE_URL", database_url)
             .env("GATEWAY_PROVIDER_MOCK_URL", provider_url)
             .env("GATEWAY_PROVIDER_MOCK_KEY", PROVIDER_KEY)
             .env("DATABASE_MAX_CONNECTIONS", "4")
