@@ -16,6 +16,19 @@ pub enum Cost {
     Both(i64, Usage),
 }
 
+/// The usage of a model call.
+#[derive(Debug, Clone, Copy)]
+pub struct Tokens {
+    pub input: i64,
+    pub output: i64,
+}
+
+impl Tokens {
+    pub fn cost(self) -> Cost {
+        Cost::Usage([Some(self.input), Some(self.output), None, None])
+    }
+}
+
 /// What a unit costs, in trillionths of a dollar.
 #[derive(Debug, Clone, Copy)]
 pub struct Price {

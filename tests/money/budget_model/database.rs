@@ -1,5 +1,7 @@
 //! The same steps on the database, compared with the model after each.
 
+mod calls;
+
 use anyhow::{Context, Result, ensure};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -35,6 +37,8 @@ impl MoneyDatabase {
     pub async fn create() -> Result<Self> {
         let database = Database::create().await?;
         database.set("max_held_percent", json!(50)).await?;
+        // The token for model calls lasts as long as the lease.
+        database.set("lease_seconds", json!(3600)).await?;
         let agent = database.agent(&[]).await?;
         let substitute = service(&database.owner, "substitute", "1").await?;
         let columns =
@@ -42,6 +46,7 @@ impl MoneyDatabase {
         let first = service_with(&database.owner, columns).await?;
         let services = [first, substitute];
         set_prices(&database, services).await?;
+        calls::add_models(&database, services).await?;
         create(&database.owner, json!({"title": "t"})).await?;
         let task = claim(&database.owner, agent.id)
             .await?
@@ -79,6 +84,7 @@ impl MoneyDatabase {
             "service_prices",
             "budget_windows",
             "stops",
+            "model_calls",
         ] {
             let sql = format!("vacuum devart.{table}");
             sqlx::query(sqlx::AssertSqlSafe(sql))
@@ -226,7 +232,10 @@ impl Play<'_> {
                 }
                 Ok(())
             }
-            Step::ReserveAgain { hold } => self.reserve_again(model, hold).await,
+            // The hold of a model call has no idempotency key.
+            Step::ReserveAgain { hold } if !model.is_for_call(hold) => {
+                self.reserve_again(model, hold).await
+            }
             Step::Dispatch { hold } if hold < self.holds.len() => self.dispatch(model, hold).await,
             Step::Extend { hold, cost, hours } if hold < self.holds.len() => {
                 self.extend(model, hold, (cost, hours)).await
@@ -305,6 +314,8 @@ impl Play<'_> {
                 model.reckon();
                 self.reckon().await
             }
+            Step::BeginCalls { ref calls } => self.begin_calls(model, calls).await,
+            Step::FinishCalls { ref endings } => self.finish_calls(model, endings).await,
             // Of a hold or a price that there is not.
             _ => Ok(()),
         }

@@ -15,9 +15,9 @@ use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestRng, TestRu
 use database::MoneyDatabase;
 use model::Model;
 
-/// Enough for each two of the 19 kinds of steps to follow each other eight times in each order, and
-/// for each three to do so once, but for 24 of their 6,859 orders: other ones in each run.
-const SEQUENCES: u32 = 550;
+/// Enough for each two of the 21 kinds of steps to follow each other eight times in each order, and
+/// for each three to do so once, but for 35 of their 9,261 orders: other ones in each run.
+const SEQUENCES: u32 = 725;
 /// Rolled back sequences leave dead rows, which the audit would read.
 const VACUUM_EVERY: u32 = 100;
 

@@ -1,7 +1,10 @@
 //! What must come of each step, in plain arithmetic. Millionths of a dollar; all limits are hard.
 
+mod calls;
+
 use super::cost::{Cost, PRICES, Prices, Usage, plus};
 use super::step::Limits;
+use calls::ModelCall;
 
 /// The agent's budget, after the two services.
 pub const AGENT: usize = 2;
@@ -113,6 +116,7 @@ pub struct Model {
     pub scopes: [Scope; 3],
     pub windows: Vec<Window>,
     pub holds: Vec<Hold>,
+    pub model_calls: Vec<ModelCall>,
     pub agent_has_budget: bool,
     /// As [`Limits`] has them.
     pub agent_shares: bool,
@@ -144,6 +148,7 @@ impl Model {
             ],
             windows: vec![Window::default(); 3],
             holds: Vec::new(),
+            model_calls: Vec::new(),
             agent_has_budget: limits.agent.is_some(),
             agent_shares: limits.agent_shares,
             most_held: limits.held,
@@ -175,7 +180,7 @@ impl Model {
     }
 
     pub fn reserve(&mut self, service: usize, request: (Option<Cost>, bool, i64)) -> Verdict {
-        let (cost, dispatched, hours) = request;
+        let (cost, ..) = request;
         if self.is_stopped(service) {
             return Verdict::REFUSED;
         }
@@ -188,13 +193,27 @@ impl Model {
             return verdict;
         };
         let amount = self.estimate(billed, &cost).expect("it has a price");
+        self.hold(service, request, billed, cost, amount);
+        self.with_remaining(verdict)
+    }
+
+    /// Adds the hold of a request for the service `asked`, which `billed` has admitted.
+    fn hold(
+        &mut self,
+        asked: usize,
+        request: (Option<Cost>, bool, i64),
+        billed: usize,
+        cost: Cost,
+        amount: i64,
+    ) {
+        let (_, dispatched, hours) = request;
         for scope in [billed, AGENT] {
             self.current(scope).held += amount;
         }
         let windows = [self.scopes[billed].window, self.scopes[AGENT].window];
         self.holds.push(Hold {
             service: billed,
-            asked: service,
+            asked,
             request,
             settled_with: None,
             prices: self.prices[billed],
@@ -211,7 +230,6 @@ impl Model {
             windows,
             fate: Fate::Open,
         });
-        self.with_remaining(verdict)
     }
 
     pub fn settle(&mut self, number: usize, cost: Cost) -> Settled {

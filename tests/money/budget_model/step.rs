@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use proptest::prelude::*;
 
-use super::cost::{Cost, Usage};
+use super::cost::{Cost, Tokens, Usage};
 
 /// Something that happens to money. Amounts are in billionths of a dollar; holds are named by their
 /// number in the sequence.
@@ -97,6 +97,32 @@ pub enum Step {
     },
     /// Reckons what calls cost lately.
     Reckon,
+    /// The gateway asks to admit a batch of the task's model calls.
+    BeginCalls {
+        calls: Vec<Call>,
+    },
+    /// The gateway ends a batch of the latest calls, newest first, even if they have ended before.
+    FinishCalls {
+        endings: Vec<Ending>,
+    },
+}
+
+/// A request to the gateway.
+#[derive(Debug, Clone, Copy)]
+pub struct Call {
+    pub service: usize,
+    /// Its estimated input and its output cap.
+    pub most: Tokens,
+}
+
+/// How a model call ends.
+#[derive(Debug, Clone, Copy)]
+pub enum Ending {
+    /// Not in this batch.
+    Later,
+    /// The provider failed, and reported no usage.
+    Failed,
+    Used(Tokens),
 }
 
 impl Step {
@@ -174,6 +200,24 @@ fn each() -> impl Strategy<Value = i64> {
     prop_oneof![1 => Just(0_i64), 4 => 1..5_000_000_i64]
 }
 
+fn tokens() -> impl Strategy<Value = Tokens> {
+    let input = prop_oneof![1 => 0..20_i64, 3 => 1..200_000_i64];
+    let output = prop_oneof![1 => 1..20_i64, 3 => 1..120_000_i64];
+    (input, output).prop_map(|(input, output)| Tokens { input, output })
+}
+
+fn call() -> impl Strategy<Value = Call> {
+    (0..2_usize, tokens()).prop_map(|(service, most)| Call { service, most })
+}
+
+fn ending() -> impl Strategy<Value = Ending> {
+    prop_oneof![
+        1 => Just(Ending::Later),
+        1 => Just(Ending::Failed),
+        4 => tokens().prop_map(Ending::Used),
+    ]
+}
+
 fn step() -> impl Strategy<Value = Step> {
     let service = || 0..2_usize;
     let hold = || 0..6_usize;
@@ -209,5 +253,9 @@ fn step() -> impl Strategy<Value = Step> {
         2 => (service(), unit()).prop_map(|(service, unit)| Step::EndPrice { service, unit }),
         2 => (service(), amount()).prop_map(|(service, amount)| Step::SetFloor { service, amount }),
         6 => Just(Step::Reckon),
+        6 => prop::collection::vec(call(), 1..5).prop_map(|calls| Step::BeginCalls { calls }),
+        6 => prop::collection::vec(ending(), 1..7).prop_map(|endings| {
+            Step::FinishCalls { endings }
+        }),
     ]
 }
