@@ -1,15 +1,17 @@
 //! Nothing that an agent hands in or a supervisor writes costs everybody else their database.
 
-use std::time::Instant;
-
 use anyhow::Result;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::{World, template};
 use crate::support::refusal;
+use crate::support::wait::{PATIENCE, ends_within};
 
-/// Far more than it takes, and far less than it took.
-const SECONDS: u64 = 10;
+/// Completes the task `plan`, which evaluates the templates after it.
+async fn finish_plan(world: &World, result: Value) -> Result<()> {
+    ends_within(PATIENCE, "the task ends", world.finish("plan", result)).await
+}
 
 #[tokio::test]
 async fn a_result_that_would_fill_the_memory_fails_its_run_only() -> Result<()> {
@@ -21,10 +23,9 @@ async fn a_result_that_would_fill_the_memory_fails_its_run_only() -> Result<()> 
     let run_id = world
         .run(json!([template("plan", json!({})), template("each", each)]))
         .await?;
-    let began = Instant::now();
     let result = json!({"l": vec![0; 10_000], "text": "x".repeat(190_000)});
-    world.finish("plan", result).await?;
-    assert!(began.elapsed().as_secs() < SECONDS);
+    finish_plan(&world, result).await?;
+    // Rendering all 1.9 GB first would exhaust the work budget, which fails with another reason.
     let reason = "each failed: for_each produces more than 16 MiB of tasks";
     assert_eq!(
         world.status(run_id).await?,
@@ -33,36 +34,58 @@ async fn a_result_that_would_fill_the_memory_fails_its_run_only() -> Result<()> 
     Ok(())
 }
 
+/// A run whose template `last` has these members, after a result of 40,000 lists.
+async fn run_after_long_result(world: &World, more: Value) -> Result<Uuid> {
+    let mut last = template("last", more);
+    last["depends_on"] = json!(["plan"]);
+    let run_id = world
+        .run(json!([template("plan", json!({})), last]))
+        .await?;
+    finish_plan(world, json!(vec![[1]; 40_000])).await?;
+    Ok(run_id)
+}
+
 #[tokio::test]
-async fn no_expression_takes_long() -> Result<()> {
+async fn an_expensive_expression_fails_its_run_with_the_reason() -> Result<()> {
     let world = World::create().await?;
-    let singles = vec![[1]; 40_000];
-    for (more, status) in [
+    for (member, expression, problem) in [
         (
-            json!({"for_each": "[] + ['x' * 1000000] * 10000"}),
-            "FAILED",
-        ),
-        (json!({"for_each": "[] + [1] * 10000000"}), "FAILED"),
-        (
-            json!({"condition": "(([[1]*1000000]*1000000)|sum(start=[])|length) > 1"}),
-            "FAILED",
+            "for_each",
+            "[] + ['x' * 1000000] * 10000",
+            "fails: a text and a number cannot be used in arithmetic",
         ),
         (
-            json!({"condition": "tasks.plan.result | sum(start=[]) | length == 40000"}),
-            "RUNNING",
+            "for_each",
+            "[] + [1] * 10000000",
+            "fails: a list and a number cannot be used in arithmetic",
+        ),
+        (
+            "condition",
+            "(([[1]*1000000]*1000000)|sum(start=[])|length) > 1",
+            "fails: a list and a number cannot be used in arithmetic",
+        ),
+        (
+            "condition",
+            "tasks.plan.result | map('join', tasks.plan.result | join) | length == 1",
+            "is too expensive to evaluate",
         ),
     ] {
-        let mut last = template("last", more);
-        last["depends_on"] = json!(["plan"]);
-        let began = Instant::now();
-        let run_id = world
-            .run(json!([template("plan", json!({})), last]))
-            .await?;
-        world.finish("plan", json!(singles)).await?;
-        assert!(began.elapsed().as_secs() < SECONDS);
-        assert_eq!(world.status(run_id).await?.0, status);
-        world.finish_all().await?;
+        let run_id = run_after_long_result(&world, json!({member: expression})).await?;
+        let reason = format!("last failed: {member} {problem}");
+        let failed = ("FAILED".to_owned(), Some(reason));
+        assert_eq!(world.status(run_id).await?, failed, "{expression}");
     }
+    Ok(())
+}
+
+/// Copying the sum for each list would exceed the work budget hundreds of times.
+#[tokio::test]
+async fn a_sum_of_many_lists_stays_within_the_work_budget() -> Result<()> {
+    let world = World::create().await?;
+    let condition = "tasks.plan.result | sum(start=[]) | length == 40000";
+    let run_id = run_after_long_result(&world, json!({"condition": condition})).await?;
+    assert_eq!(world.finish_all().await?, ["last"]);
+    assert_eq!(world.status(run_id).await?.0, "COMPLETED");
     Ok(())
 }
 

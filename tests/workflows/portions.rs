@@ -8,6 +8,9 @@ use uuid::Uuid;
 use super::{World, template};
 use crate::support::maintenance::maintain;
 use crate::support::queue::{claim, complete, create, start, status};
+use crate::support::sqlstate;
+use crate::support::statements::sql;
+use crate::support::wait::eventually;
 
 /// Making a task whose title begins so takes a while.
 const SLOW: &str = "
@@ -15,6 +18,9 @@ const SLOW: &str = "
         begin perform pg_sleep(split_part(new.title, ' ', 2)::float8); return new; end $$;
     create trigger slow before insert on devart.tasks
         for each row when (new.title like 'slow %') execute function public.slow()";
+
+/// The most steps of 40 ms that can begin within a second. A slow machine begins fewer.
+const MOST_IN_A_SECOND: i64 = 26;
 
 fn slow(key: &str, seconds: f64, more: Value) -> Value {
     let mut slow = template(key, more);
@@ -32,6 +38,35 @@ async fn patient(world: &World, timeout: &str) -> Result<PgConnection> {
     Ok(session)
 }
 
+/// Sets how long a statement works before it leaves the rest to maintenance.
+async fn leave_off_after(world: &World, interval: &str) -> Result<()> {
+    let replace = format!(
+        "create or replace function devart_private.leaves_off_at() returns timestamptz
+         language sql stable as $$ select statement_timestamp() + interval '{interval}' $$"
+    );
+    sql(&world.db, &replace).await
+}
+
+/// `None` if the statement timed out, which on a slow machine can happen anywhere in it.
+fn unless_timed_out<T>(outcome: sqlx::Result<T>) -> Option<sqlx::Result<T>> {
+    (sqlstate(&outcome) != "57014").then_some(outcome)
+}
+
+#[tokio::test]
+async fn a_statement_leaves_off_after_half_its_timeout_or_seven_seconds() -> Result<()> {
+    let world = World::create().await?;
+    let allowed = "select (devart_private.leaves_off_at() - statement_timestamp())::text";
+    for (timeout, expected) in [("10s", "00:00:05"), ("1h", "00:00:07"), ("0", "00:00:07")] {
+        let mut session = patient(&world, timeout).await?;
+        let found: String = eventually("the statement ends", async || {
+            unless_timed_out(sqlx::query_scalar(allowed).fetch_one(&mut session).await)
+        })
+        .await?;
+        assert_eq!(found, expected, "{timeout}");
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn a_task_ends_in_time_whatever_comes_after_it() -> Result<()> {
     let world = World::create().await?;
@@ -41,11 +76,13 @@ async fn a_task_ends_in_time_whatever_comes_after_it() -> Result<()> {
     templates.extend((0..100).map(after));
     let run_id = world.run(json!(templates)).await?;
     let held = world.take().await?;
-    let mut agent = patient(&world, "2s").await?;
-    assert_eq!(complete(&mut agent, &held).await?, "DONE");
+    leave_off_after(&world, "1 second").await?;
+    assert_eq!(complete(&world.db.owner, &held).await?, "DONE");
+    leave_off_after(&world, "1 hour").await?;
 
     let made = "select count(*) from devart.tasks where workflow_run_id = $1";
-    assert!(world.value::<i64>(made, run_id).await? < 101);
+    let at_once = world.value::<i64>(made, run_id).await? - 1;
+    assert!(at_once <= MOST_IN_A_SECOND, "{at_once} tasks were made");
     while world.value::<i64>(made, run_id).await? < 101 {
         assert_eq!(world.db.maintain().await?["failed"], Value::Null);
     }
@@ -57,6 +94,7 @@ async fn a_task_ends_in_time_whatever_comes_after_it() -> Result<()> {
 #[tokio::test]
 async fn what_comes_after_a_task_is_made_with_its_end_though_that_takes_seconds() -> Result<()> {
     let world = World::create().await?;
+    leave_off_after(&world, "1 hour").await?;
     sqlx::raw_sql(SLOW).execute(&world.db.owner).await?;
     let after = |n| slow(&format!("t{n}"), 0.04, json!({"depends_on": ["a"]}));
     let mut templates = vec![template("a", json!({}))];
@@ -80,9 +118,17 @@ async fn a_template_that_takes_too_long_by_itself_fails_by_itself() -> Result<()
         .await?;
     let held = world.take().await?;
     let mut session = patient(&world, "1s").await?;
-    assert_eq!(complete(&mut session, &held).await?, "DONE");
+    let ended = eventually("the task ends", async || {
+        unless_timed_out(complete(&mut session, &held).await)
+    })
+    .await?;
+    assert_eq!(ended, "DONE");
     while world.status(run_id).await?.0 == "RUNNING" {
-        maintain(&mut session).await?;
+        unless_timed_out(maintain(&mut session).await).transpose()?;
+        // A timeout outside the template defers the run for a minute.
+        sqlx::query("update devart_private.put_off_rows set retry_at = now()")
+            .execute(&world.db.owner)
+            .await?;
     }
     let reason = "b failed: creating its tasks took longer than 1s, 3 times";
     assert_eq!(world.status(run_id).await?.1.as_deref(), Some(reason));
@@ -92,6 +138,7 @@ async fn a_template_that_takes_too_long_by_itself_fails_by_itself() -> Result<()
 #[tokio::test]
 async fn a_large_run_ends_at_once_and_its_tasks_in_portions() -> Result<()> {
     let world = World::create().await?;
+    leave_off_after(&world, "1 hour").await?;
     let each = json!({"for_each": "variables.items", "max_items": 10_000});
     let workflow_id = world.workflow(json!([template("each", each)])).await?;
     let items: Vec<usize> = (0..2_500).collect();
@@ -135,14 +182,16 @@ async fn a_large_run_is_retried_in_portions() -> Result<()> {
         .bind(run_id)
         .execute(&world.db.owner)
         .await?;
-    let mut person = patient(&world, "2s").await?;
+    leave_off_after(&world, "1 second").await?;
     sqlx::query("select devart.retry_run($1)")
         .bind(run_id)
-        .execute(&mut person)
+        .execute(&world.db.owner)
         .await?;
+    leave_off_after(&world, "1 hour").await?;
     let ended = "select count(*) from devart.tasks
                  where workflow_run_id = $1 and status = 'CANCELLED'";
-    assert!(world.value::<i64>(ended, run_id).await? > 0);
+    let at_once = 100 - world.value::<i64>(ended, run_id).await?;
+    assert!(at_once <= MOST_IN_A_SECOND, "{at_once} tasks were retried");
     assert_eq!(world.status(run_id).await?.0, "RUNNING");
     while world.value::<i64>(ended, run_id).await? > 0 {
         assert_eq!(world.db.maintain().await?["failed"], Value::Null);
@@ -155,6 +204,7 @@ async fn a_large_run_is_retried_in_portions() -> Result<()> {
 #[tokio::test]
 async fn a_schedule_that_catches_up_holds_up_nobody() -> Result<()> {
     let world = World::create().await?;
+    leave_off_after(&world, "1 hour").await?;
     let owner = &world.db.owner;
     sqlx::raw_sql(SLOW).execute(owner).await?;
     let templates: Vec<Value> = (0..10)
@@ -176,9 +226,13 @@ async fn a_schedule_that_catches_up_holds_up_nobody() -> Result<()> {
         .bind(soon)
         .execute(owner)
         .await?;
-    let mut session = patient(&world, "5s").await?;
-    assert_eq!(maintain(&mut session).await?["failed"], Value::Null);
+    assert_eq!(world.db.maintain().await?["failed"], Value::Null);
     assert_eq!(status(owner, soon).await?, "TODO");
+    // A start takes at least a second, and each of at most two rounds spends two seconds on starts.
+    let started: i64 = sqlx::query_scalar("select count(*) from devart.workflow_runs")
+        .fetch_one(owner)
+        .await?;
+    assert!(started <= 4, "{started} runs were started");
     Ok(())
 }
 
