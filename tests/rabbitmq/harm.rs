@@ -1,5 +1,7 @@
 //! What one bad lane, queue, exchange or message harms: itself.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -11,6 +13,10 @@ use crate::support::broker::{Broker, Queues};
 use crate::support::outbox::buried;
 use crate::support::queue::{create, create_many};
 use crate::support::wait::eventually;
+
+/// Only detects a hang: the bridge itself allows a check of all lanes five minutes, and then starts
+/// another.
+const LANE_CHECK_TIMEOUT: Duration = Duration::from_secs(660);
 
 /// Writes a message as the database would, with odd members.
 async fn send(db: &Database, changes: Value) -> Result<()> {
@@ -40,6 +46,22 @@ async fn wait_for_burials(db: &Database, count: usize) -> Result<Vec<String>> {
     .await;
     let rows = buried(&db.owner).await?;
     Ok(rows.into_iter().map(|row| row.last_error).collect())
+}
+
+/// Waits until the outbox is empty, for as long as it keeps shrinking.
+async fn wait_while_delivering(db: &Database) {
+    let mut fewest = i64::MAX;
+    while fewest > 0 {
+        let before = fewest;
+        let what = format!("fewer than {before} messages are left");
+        fewest = eventually(&what, async || {
+            let (rows, ..) = outbox(&db.owner).await.ok()?;
+            (rows < before).then_some(rows)
+        })
+        .await;
+        // The broker needs the processor.
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 #[tokio::test]
@@ -156,8 +178,12 @@ async fn two_thousand_new_lanes_do_not_keep_the_bridge_from_being_ready() -> Res
     .execute(&db.owner)
     .await?;
     let broker = Broker::start().await?;
-    let bridge = Bridge::start(&db, &broker.url()).await?;
-    assert!(bridge.is_ready().await);
+    let mut bridge = Bridge::launch(&db.bridge_url("rabbitmq"), &broker.url(), &[])?;
+    bridge.wait_until_ready().await;
+    // Each message needs a new queue, and the broker's speed decides how long all of them take.
+    wait_while_delivering(&db).await;
+    bridge.wait_until_it_looked_within(LANE_CHECK_TIMEOUT).await;
+    bridge.wait_until_ready().await;
     assert_eq!(bridge.connections().await, Some(1), "no reconnect");
     Ok(())
 }

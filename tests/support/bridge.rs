@@ -9,7 +9,7 @@ use devart_stack::ports;
 use super::database::Database;
 use super::http::Http;
 use super::program::{self, ask_to_stop};
-use super::wait::{eventually, within};
+use super::wait::{PATIENCE, eventually, within};
 
 /// A running bridge; dropping it kills it.
 pub struct Bridge {
@@ -48,7 +48,12 @@ impl Bridge {
     /// Waits until it has compared all lanes and queues once: a task made before that may be invited
     /// by its message and by the comparison, too.
     pub async fn wait_until_it_looked(&self) {
-        eventually("the bridge looks at the lanes", async || {
+        self.wait_until_it_looked_within(PATIENCE).await;
+    }
+
+    /// The same with another timeout, for very many lanes.
+    pub async fn wait_until_it_looked_within(&self, timeout: Duration) {
+        within(timeout, "the bridge looks at the lanes", async || {
             self.gauge("devart_rabbitmq_unusable_queues").await
         })
         .await;
