@@ -10,6 +10,7 @@ mod connections;
 mod constraints;
 mod cors;
 mod dead_connections;
+mod document;
 mod endurance;
 mod filtered_lists;
 mod github;

@@ -70,11 +70,16 @@ def _run(*queues: list[Job]) -> libtest.Report:
     report = libtest.Report()
 
     def work(jobs: list[Job]) -> None:
-        for job in jobs:
-            libtest.run(*job, report)
+        while jobs:
+            libtest.run(*jobs.pop(0), report)
 
     with ThreadPoolExecutor() as pool:
-        list(pool.map(work, queues))
+        try:
+            list(pool.map(work, queues))
+        finally:
+            # After Ctrl-C, start nothing more.
+            for jobs in queues:
+                jobs.clear()
     return report
 
 
@@ -100,5 +105,7 @@ def _summarize(report: libtest.Report, seconds: float) -> None:
 if __name__ == "__main__":
     try:
         sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)
     except lanes.LaneError as error:
         sys.exit(f"tests/lanes/lanes.txt does not match the tests:\n{error}")
