@@ -13,8 +13,10 @@ RUN_TESTS = python3 -B tests/lanes/run.py --profile=$(PROFILE) $(1) --matching $
 up: devart
 	$(DEVART) up
 
-down: devart
-	$(DEVART) down
+# The installed copy can stop the stack, whichever profile started it.
+INSTALLED = $(wildcard .devart/bin/devart)
+down: $(if $(INSTALLED),,devart)
+	$(or $(INSTALLED),$(DEVART)) down
 
 # A workflow reviews a pull request though its agent is killed; another agent spends a budget.
 demo: devart
@@ -82,7 +84,7 @@ bench:
 	cargo build --release --locked --bin devart-kubernetes
 	cargo run --release --locked --bin devart-bench
 
-# Debian packages, a tarball and the SDK's wheel, in dist/. See docs/operations/deploy.md.
+# Debian packages, a tarball and the SDK's wheel, in dist/. See docs/operations/packages.md.
 dist: PACKED = $(or $(filter dev,$(DIST_PROFILE)),release)
 dist:
 	$(MAKE) devart PROFILE=$(PACKED)
@@ -90,7 +92,7 @@ dist:
 	services/deploy/packages/pack
 
 # All default members are selected, as in the builds that follow, so that dependencies compile once.
-# The command then compiles the rest, with the extension, once PostgreSQL's headers are there.
+# The command then compiles the rest while it installs packages, the console and Python.
 devart:
 	@test -x $(DEVART) || echo "The first start compiles devart. README.md says how long that takes."
 	cargo build --profile=$(PROFILE) --locked --bin devart --bin devart-dev

@@ -83,7 +83,7 @@ jobs:
           apt-get update
           apt-get install -y postgresql-common
           /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
-      - run: make test test-slow
+      - run: make test-all
 
   kubernetes:
     name: test (the API server of Kubernetes)

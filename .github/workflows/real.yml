@@ -1,6 +1,7 @@
 name: real
 
-# `make test-real`: failover, coding agents, MCP conformance, RabbitMQ 4 and the deployment files.
+# `make test-nightly`, and `make test-real`: failover, coding agents, MCP conformance, RabbitMQ 4 and
+# the deployment files.
 on:
   schedule:
     - cron: "17 3 * * *"
@@ -45,4 +46,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: make test-real
+      - run: make --keep-going test-nightly test-real
