@@ -46,6 +46,10 @@ fn new_settings_restart_only_their_services_and_a_taken_port_stops_nothing() -> 
     clone.must("devart status && devart up")?;
     assert_eq!(processes(&clone)?, before);
 
+    // As after `make bench`, which installs other programs beside a running stack.
+    clone.must("touch .devart/bin/devart-api")?;
+    assert!(restarted_by(&clone, "")?.contains(&"api".to_owned()));
+
     clone.must("devart down && devart up")?;
     assert!(!environment(&clone, "api")?.contains("CRM_TOKEN"));
     Ok(())

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 _RESULT = re.compile(r"test (\S+)(?: - should panic)? \.\.\. (ok|FAILED|ignored)")
+_TOTALS = re.compile(r"test result: \w+\. (\d+) passed; (\d+) failed; (\d+) ignored")
 
 
 class Program(NamedTuple):
@@ -86,6 +87,10 @@ def run(program: Program, tests: list[str], threads: int, report: Report) -> Non
             seconds = starts[-1] - starts[min(position.pop(found[1]), len(starts) - 1)]
             report.results.append(Result(prefix + found[1], found[2], seconds))
             print(f"{line.rstrip()} ({seconds:.1f} s)\n", end="", flush=True)
-    if process.returncode:
-        summary = f"{program.name} exited with {process.returncode}; {len(position)} did not finish"
+    # A test that ends the process with 0 leaves no totals.
+    totals = _TOTALS.search("".join(output))
+    if process.returncode or not totals or sum(map(int, totals.groups())) != len(tests):
+        summary = f"{program.name} exited with {process.returncode}"
+        if position:
+            summary += f"; {len(position)} tests have no result, such as {min(position)}"
         report.failures.append("".join(output) + summary)

@@ -55,7 +55,7 @@ def main() -> int:
     report = _run(queue, side_queue)
     _record(report, "matching" if arguments.matching else "-".join(arguments.lanes))
     _summarize(report, time.monotonic() - started)
-    if report.failures or not report.results:
+    if report.failures or not any(it.outcome == "ok" for it in report.results):
         return 1
     if arguments.lanes == ["quick"] and not arguments.matching:
         print(
@@ -98,8 +98,10 @@ def _summarize(report: libtest.Report, seconds: float) -> None:
         f"\n{counts['ok']} passed, {counts['FAILED']} failed, {counts['ignored']} skipped"
         f" in {seconds:.0f} s. The time of each test is in .devart/test-times/."
     )
-    if not report.results:
-        print("No test was selected.")
+    if report.failures:
+        print(f"FAILED: {len(report.failures)} of the test programs; their output is above.")
+    elif not counts["ok"]:
+        print("FAILED: no test ran.")
 
 
 if __name__ == "__main__":

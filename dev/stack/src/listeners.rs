@@ -8,8 +8,8 @@ const LISTEN: &str = "0A";
 
 /// Whether a process other than `ours` listens on a TCP port. False if `/proc` does not tell.
 pub fn is_foreign(port: u16, ours: Option<i32>) -> bool {
-    let table = fs::read_to_string("/proc/net/tcp").unwrap_or_default();
-    let sockets = listening(&table, port);
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(fs::read_to_string);
+    let sockets = listening(&tables.into_iter().flatten().collect::<String>(), port);
     !sockets.is_empty() && !ours.is_some_and(|pid| may_own(pid, &sockets))
 }
 

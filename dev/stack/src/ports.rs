@@ -249,7 +249,8 @@ impl std::fmt::Display for Taken {
         write!(
             f,
             "port {} for {} is used by another program; stop that program, or choose another \
-             port: {}=NUMBER devart up",
+             port: {}=NUMBER devart up. To choose all ports again, run `devart down` and delete \
+             .devart/ports",
             self.number, self.what, self.variable
         )
     }

@@ -135,7 +135,7 @@ fn built_extension(layout: &Layout, postgres: &Postgres) -> Finding {
     match extension::is_current(layout, postgres) {
         Ok(true) => Good("installed from these sources".into()),
         Ok(false) => bad(
-            "not installed, or built from other sources than these",
+            "not installed, or built from other sources or in another profile",
             "devart up",
         ),
         Err(error) => bad(format!("{error:#}"), "devart up"),

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use devart_common::env_file;
-use devart_common::hash::file_sha256;
 use devart_common::layout::Layout;
 
 use crate::bridges::{BRIDGES, Bridge};
@@ -55,7 +54,8 @@ pub fn copy(programs: &[String], built: &Path, to: &Path) -> Result<Vec<String>>
 }
 
 fn copy_if_changed(from: &Path, to: &Path) -> Result<bool> {
-    if to.exists() && file_sha256(from)? == file_sha256(to)? {
+    let built = std::fs::read(from).with_context(|| format!("reading {}", from.display()))?;
+    if std::fs::read(to).is_ok_and(|copy| copy == built) {
         // One that a narrow umask closed is opened.
         open_to_all(to)?;
         return Ok(false);

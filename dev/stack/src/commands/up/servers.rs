@@ -15,6 +15,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::cluster::{Cluster, OWNER};
 use crate::ports::Ports;
 use crate::secrets::Secrets;
+use crate::setup::programs;
 use crate::supervisor::process::Process;
 use crate::supervisor::{environment, parts};
 use crate::tool_servers::ToolServers;
@@ -204,7 +205,7 @@ fn start_supervisor(layout: &Layout, foreground: bool) -> Result<Option<InFront>
     Ok(None)
 }
 
-/// A fingerprint of the settings whose change restarts the whole stack.
+/// A fingerprint of the settings and programs whose change restarts the whole stack.
 struct Configuration {
     file: std::path::PathBuf,
     hash: String,
@@ -212,8 +213,14 @@ struct Configuration {
 
 impl Configuration {
     fn of(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Self {
+        // Another command, such as `make bench`, may have replaced the running programs.
+        let installed = programs::names().into_iter().map(|name| {
+            let metadata = std::fs::metadata(layout.bin_dir().join(name));
+            metadata.and_then(|it| it.modified()).ok()
+        });
+        let last_installed = installed.max().flatten();
         let text = format!(
-            "{ports:?} {} {} {}",
+            "{ports:?} {last_installed:?} {} {} {}",
             secrets.postgres_password, secrets.rabbitmq_password, secrets.broker_secret
         );
         Self {

@@ -3,7 +3,7 @@
 mod of_task;
 mod through_api;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use devart_kit::invisible::is_invisible;
 use sqlx::types::Decimal;
@@ -227,21 +227,30 @@ pub async fn revise(it: &Refuse) -> Result<()> {
     refuse(it, "revise").await
 }
 
+/// Exits with 2, as clap does for the arguments that it checks itself.
+fn usage_error(message: String) -> ! {
+    clap::Error::raw(clap::error::ErrorKind::InvalidValue, message + "\n").exit()
+}
+
 async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
     let (approval, why) = match (&it.task, &it.id, &it.why) {
         (None, Some(id), Some(why)) => {
-            let parsed = id.parse::<GivenId>();
-            let parsed = parsed.map_err(|cause| anyhow!("invalid approval id {id:?}: {cause}"))?;
+            let parsed = id.parse::<GivenId>().unwrap_or_else(|cause| {
+                usage_error(format!("invalid approval id {id:?}: {cause}"))
+            });
             (parsed, why.clone())
         }
         (Some(task), Some(why), None) => {
-            let why = comment(why).map_err(|cause| anyhow!("invalid reason: {cause}"))?;
+            let why = comment(why)
+                .unwrap_or_else(|cause| usage_error(format!("invalid reason: {cause}")));
             (of_task::pending(task).await?, why)
         }
         (Some(_), Some(_), Some(_)) => {
-            bail!("with --task, give only the reason, in quotes, and no approval id")
+            usage_error("with --task, give only the reason, in quotes, and no approval id".into())
         }
-        _ => bail!("the reason is missing. Run `devart {name} --task ID WHY`"),
+        _ => usage_error(format!(
+            "the reason is missing. Run `devart {name} --task ID WHY`"
+        )),
     };
     let decision = Decision {
         approval: &approval,

@@ -15,9 +15,12 @@ use crate::table::plain;
 /// stays an operator, and does not become the admin account that may have created the task.
 pub(super) async fn pending(given: &GivenId) -> Result<GivenId> {
     let remote = Remote::to_read().await?;
-    let id = remote.resolve(given, &["task"]).await?.to_string();
+    let unknown =
+        || format!("could not read task {given} (in another project, it needs --project)");
+    let id = remote.resolve(given, &["task"]).await;
+    let id = id.with_context(unknown)?.to_string();
     let task = remote.get(&format!("/api/tasks/{id}")).await;
-    let task = task.with_context(|| format!("could not read task {id}"))?;
+    let task = task.with_context(unknown)?;
     let filter = json!({"status": "PENDING"});
     let mut approvals = remote.list("/api/approvals", &filter).await?;
     approvals.retain(|it| it["subject_id"] == id);
