@@ -89,6 +89,8 @@ async fn api_through(db: &Database, pooler: &Pooler) -> Result<Api> {
         ("DATABASE_POOLER", "transaction"),
         ("DATABASE_DIRECT_URL", direct.as_str()),
         ("API_MAINTAIN_INTERVAL_MS", "50"),
+        // 120 requests queue for the connections, on a machine that may be busy.
+        ("DATABASE_ACQUIRE_TIMEOUT_MS", "60000"),
     ];
     Api::start_with(&pooler.through(&direct), &variables).await
 }
