@@ -59,8 +59,8 @@ def main() -> int:
         return 1
     if arguments.lanes == ["quick"] and not arguments.matching:
         print(
-            f"`make test-all` adds {Counter(lane_of.values())['slow']} tests: races, chaos, sweeps,"
-            " upgrades, installation,\nand the rest of the bridges, SDKs and console."
+            f"`make test-all` adds {Counter(lane_of.values())['slow']} tests: races, access sweeps,"
+            " upgrades, workflows,\nand the rest of the bridges, SDKs and console."
         )
     return 0
 
