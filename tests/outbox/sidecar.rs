@@ -34,18 +34,19 @@ async fn a_sidecar_tells_its_health_and_metrics_and_stops_when_asked() -> Result
     is_empty(&db.owner).await;
     assert_eq!(http.get("/healthz").await?.status, 200);
     let delivered = format!("devart_outbox_delivered_total{{topic=\"{TOPIC}\"}} 3");
-    let metrics = eventually("the deliveries are counted", async || {
-        let text = http.get("/metrics").await.ok()?.text;
-        text.contains(&delivered).then_some(text)
-    })
-    .await;
-    for name in [
+    // The gauges come from a periodic query, which may finish after the deliveries.
+    for metric in [
+        delivered.as_str(),
         "devart_outbox_depth",
         "devart_outbox_oldest_seconds",
         "devart_outbox_handle_duration_seconds_bucket",
         "devart_outbox_delivery_duration_seconds_bucket",
     ] {
-        assert!(metrics.contains(name), "{name} is not in {metrics}");
+        eventually(&format!("the metrics have {metric}"), async || {
+            let text = http.get("/metrics").await.ok()?.text;
+            text.contains(metric).then_some(())
+        })
+        .await;
     }
     assert!(sidecar.stop().await.success());
     Ok(())
