@@ -136,6 +136,7 @@ class Rehearsal:
             while self.attempts < _MOST_ATTEMPTS:
                 self.attempts += 1
                 self._running.clear()
+                self._tools.start_attempt()
                 self._crashed = False
                 task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
                 try:
@@ -145,8 +146,10 @@ class Rehearsal:
                     continue
                 except BaseException:  # A framework may have wrapped or caught those two.
                     if not (task.attempt_state.waits or self._crashed):
+                        _raise_interruption(task)
                         raise
                 if not (task.attempt_state.waits or self._crashed):
+                    _raise_interruption(task)
                     return result
         finally:
             runner.close()
@@ -185,6 +188,9 @@ class Rehearsal:
 
     def _finish_tool(self, body: Mapping[str, Any], call_id: str) -> None:
         self._crash_after(self._tools.finish(body, call_id))
+
+    def _yield_tool(self, _: Mapping[str, Any], call_id: str) -> None:
+        self._tools.yield_call(call_id)
 
     def _crash_after(self, name: str) -> None:
         if name in self._crashes:
@@ -313,6 +319,7 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
         (r"/api/tasks/[^/]+/steps/([^/]+)/fail", Rehearsal._fail_step),
         (r"/api/tasks/[^/]+/tool-calls", Rehearsal._begin_tool),
         (r"/api/tasks/[^/]+/tool-calls/([^/]+)/finish", Rehearsal._finish_tool),
+        (r"/api/tasks/[^/]+/tool-calls/([^/]+)/yield", Rehearsal._yield_tool),
         (r"/api/tasks/[^/]+/wait", Rehearsal._wait),
         (r"/api/tasks/[^/]+/logs", lambda *_: {"truncated": False}),
         (r"/api/events", Rehearsal._emit),
@@ -362,6 +369,12 @@ class _Stage(AgentSDK):
         if isinstance(answer, bytes):
             return read(answer)
         return read(exact_json.decode(exact_json.encode(answer)))
+
+
+def _raise_interruption(task: Task[Any]) -> None:
+    """Raise the error that ended an attempt, as the worker does even if a framework caught it."""
+    if task.attempt_state.interruption is not None:
+        raise task.attempt_state.interruption
 
 
 def _emitted(payload: Any, by: str) -> dict[str, Any]:

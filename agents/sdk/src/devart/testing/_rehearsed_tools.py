@@ -2,9 +2,21 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from typing import Any
+
+
+@dataclass
+class _Call:
+    id: str
+    tool: str
+    within: frozenset[str]
+    decision: str | None = None
+    outcome: Mapping[str, Any] | None = None
+    yielded: bool = False
 
 
 class RehearsedTools:
@@ -19,32 +31,56 @@ class RehearsedTools:
         self.calls: list[tuple[str, Any]] = []
         self._decide = decide
         self._running = running
-        self._ids: dict[tuple[str, str, int], str] = {}
-        self._decisions: dict[str, str] = {}
-        self._outcomes: dict[str, Mapping[str, Any]] = {}
+        self._by_id: dict[str, _Call] = {}
+        self._identical: dict[tuple[str, str], dict[int, _Call]] = {}
+        self._replayed: set[str] = set()
+
+    def start_attempt(self) -> None:
+        """Forget what the previous attempt replayed."""
+        self._replayed.clear()
 
     def begin(self, body: Mapping[str, Any]) -> Any:
-        """Return the verdict on a call."""
-        tool, arguments = body["tool"], body["arguments"]
-        call_id = self._ids.setdefault(
-            (tool, arguments, body["occurrence"]), f"tool-{len(self._ids)}"
-        )
-        if call_id in self._outcomes:
-            return {**self._outcomes[call_id], "verdict": "replay"}
-        if body["approval"] and call_id not in self._decisions:
-            if self._running:
+        """Return the verdict on a call. A call that waits in place is decided at once."""
+        call = self._find(body)
+        if call.outcome is not None and body.get("replay", True):
+            self._replayed.add(call.id)
+            return {**call.outcome, "verdict": "replay"}
+        may_have_run = call.yielded and body["effect"] == "once"
+        if may_have_run or (body["approval"] and call.decision is None):
+            if self._running and not body.get("wait"):
                 return {"verdict": "busy"}
-            request = {"subject": "command", "key": call_id, "action": f"{tool} {arguments}"}
-            self._decisions[call_id] = self._decide(request)
-            return {"verdict": "waiting"}
-        if self._decisions.get(call_id, "approve") != "approve":
-            return {"verdict": "rejected", "error": f"The tool {tool} was not approved."}
-        self._running.add(call_id)
-        self.calls.append((tool, json.loads(arguments)))
-        return {"verdict": "run", "call_id": call_id}
+            subject = "step" if may_have_run else "command"
+            action = f"{call.tool} {body['arguments']}"
+            call.decision = self._decide({"subject": subject, "key": call.id, "action": action})
+            call.yielded = False
+            if not body.get("wait"):
+                return {"verdict": "waiting", "approval_id": call.id}
+        if call.decision not in (None, "approve"):
+            return {"verdict": "rejected", "error": f"The tool {call.tool} was not approved."}
+        self._running.add(call.id)
+        self.calls.append((call.tool, json.loads(body["arguments"])))
+        return {"verdict": "run", "call_id": call.id}
 
     def finish(self, body: Mapping[str, Any], call_id: str) -> str:
         """Record a call's outcome, and return the name of its tool."""
-        self._outcomes[call_id] = body
+        self._by_id[call_id].outcome = body
         self._running.discard(call_id)
-        return next(tool for (tool, _, _), found in self._ids.items() if found == call_id)
+        return self._by_id[call_id].tool
+
+    def yield_call(self, call_id: str) -> None:
+        """Let the task wait although this call is running."""
+        self._by_id[call_id].yielded = True
+        self._running.discard(call_id)
+
+    def _find(self, body: Mapping[str, Any]) -> _Call:
+        """Number a call, skipping identical calls inside the steps and tools that were replayed."""
+        self._replayed.update(body.get("replayed_steps", ()))
+        calls = self._identical.setdefault((body["tool"], body["arguments"]), {})
+        skipped = {number for number, call in calls.items() if call.within & self._replayed}
+        numbers = (number for number in itertools.count(1) if number not in skipped)
+        number = next(itertools.islice(numbers, body["occurrence"] - 1, None))
+        if number not in calls:
+            within = frozenset(body.get("within", ()))
+            call = _Call(f"tool-{len(self._by_id)}", body["tool"], within)
+            calls[number] = self._by_id[call.id] = call
+        return calls[number]
