@@ -86,6 +86,10 @@ suites! {
         "sdk" ["tests/test_gateway.py"]
     the_sdk_records_and_replays_tool_calls:
         "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
+    the_sdk_keeps_what_a_wrapped_tool_does:
+        "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py"]
+    the_sdk_runs_a_handler_against_a_record:
+        "sdk" ["tests/test_recorded.py"]
     the_sdk_writes_task_logs:
         "sdk" ["tests/test_task_logs.py"]
     the_sdk_hears_of_stops:

@@ -91,6 +91,14 @@ class Admin:
     def resume(self, task_id: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/resume", {})
 
+    def pending_approvals(self, task_id: str) -> list[str]:
+        items = self._send("GET", "/api/approvals?status=PENDING&limit=200")["items"]
+        return [item["id"] for item in items if item["subject_id"] == task_id]
+
+    def decide(self, approval_id: str, decision: str) -> None:
+        body = {"decision": decision, "comment": "Ada decided."}
+        self._send("POST", f"/api/approvals/{approval_id}/decision", body)
+
     def cancel(self, task_id: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/cancel", {})
 

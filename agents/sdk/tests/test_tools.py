@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import re
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -16,10 +17,12 @@ from uuid import UUID, uuid4
 import pytest
 from admin import Admin, Agent
 from anthropic import Anthropic
+from ledger import problem_of
 from openai import OpenAI
 from pydantic import BaseModel, Field
+from stand_in import StandIn, json_answer
 
-from devart import Client, Task, TaskStopped, ToolRejected
+from devart import Client, StepRefused, Task, TaskStopped, ToolRejected
 from devart.testing import Rehearsal
 
 Twice = Callable[[Callable[[], Any]], list[Any]]
@@ -67,7 +70,10 @@ def twice(admin: Admin, agent: Agent, client: Client, short_pauses: None) -> Twi
         ("Order", "not what the annotation says"),
         ("Undefined", 1.5),
         ("None", None),
-        pytest.param("str", '"' * 500_000, id="nearly 1 MiB"),
+        pytest.param("str", '"' * 4_000_000, id="nearly 8 MiB"),
+        pytest.param("bytes", b"\x89PNG\0" * 180_000, id="an image"),
+        ("Any", b"valid UTF-8"),
+        ("Any", {1: (bytearray(b"\xff"), Order(price=Decimal(1), placed=datetime(2026, 1, 2)))}),
     ],
 )
 def test_every_attempt_gets_the_same_result(
@@ -114,18 +120,53 @@ def test_an_exception_is_not_replayed_after_a_reported_failure(
     assert (admin.task(task_id)["result"], admin.task(task_id)["retry_count"]) == (1, 1)
 
 
-@pytest.mark.parametrize("value", [object(), "x" * 2**20], ids=["not JSON", "too large"])
-def test_a_result_that_cannot_be_saved_becomes_a_notice(
+@pytest.mark.parametrize("value", [object(), "x" * 2**23], ids=["not JSON", "too large"])
+def test_a_result_that_cannot_be_saved_is_returned_once_and_never_replaced(
     client: Client, twice: Twice, value: object
 ) -> None:
     values = [value]
     first, second = twice(client.tool(lambda: values.pop(0), name="send", effect="once"))
-    assert first == second
-    assert "send ran, but its result could not be saved" in first
+    assert first is value
+    assert isinstance(second, StepRefused)
+    assert re.fullmatch("tool send cannot be replayed: .*replay=False", str(second))
 
 
-def test_arguments_over_the_limit_are_refused(client: Client, twice: Twice) -> None:
-    assert "at most 1 MiB" in str(twice(lambda: client.tool(len)("x" * 2**20))[0])
+def test_a_tool_that_is_not_replayed_runs_in_every_attempt(client: Client, twice: Twice) -> None:
+    values = [object(), (1, Decimal(2))]
+    assert twice(client.tool(values[::-1].pop, replay=False)) == values
+
+
+def test_arguments_can_be_bytes_and_are_refused_over_the_limit(
+    client: Client, twice: Twice
+) -> None:
+    assert twice(lambda: client.tool(len)(b"\xff" * 2**20)) == [2**20, 2**20]
+    assert "at most 8 MiB" in str(twice(lambda: client.tool(len)("x" * 2**23))[0])
+
+
+def test_what_ran_inside_a_replayed_call_is_not_taken_for_a_later_call(
+    client: Client, twice: Twice
+) -> None:
+    numbers = iter(range(9))
+    draw = client.tool(numbers.__next__, name="draw")
+
+    def both() -> list[int]:
+        return [draw(), client.step("draw")(numbers.__next__)]
+
+    seen = twice(lambda: [client.step("outer")(draw), *client.tool(both)(), *both()])
+    assert seen == [[0, 1, 2, 3, 4]] * 2
+
+
+def test_an_older_api_runs_tools_that_need_nothing_new(api: StandIn) -> None:
+    refusal = problem_of(422, "invalid_argument", detail="unknown field `wait`")
+    api.script("tool-calls", refusal, json_answer(verdict="run", call_id="c"))
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        [task] = client.claim()
+        assert client.tool(len, task=task)("ab") == 2
+        with pytest.raises(StepRefused, match=r"need devart 0\.6"):
+            client.tool(len, task=task, replay=False)("ab")
+    assert ["wait" in body for body in api.asked("tool-calls")] == [True, False]
+    assert api.asked("finish") == [{"result": "2", "lease_token": task.lease_token}]
 
 
 def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
@@ -160,7 +201,16 @@ def test_outside_a_task_only_a_call_that_needs_approval_is_refused(client: Clien
 
 @pytest.mark.parametrize(
     "options",
-    [{"name": "a/b"}, {"effect": "twice"}, {"approval": "yes"}, {"approval": asyncio.sleep}],
+    [
+        {"name": "a/b"},
+        {"effect": "twice"},
+        {"approval": "yes"},
+        {"approval": asyncio.sleep},
+        {"wait": -1},
+        {"wait": 86_401},
+        {"replay": False, "effect": "once"},
+        {"replay": False, "approval": True},
+    ],
 )
 def test_an_invalid_option_is_named(client: Client, options: dict[str, Any]) -> None:
     with pytest.raises((TypeError, ValueError), match=f"{next(iter(options))} must"):
@@ -308,11 +358,10 @@ def test_a_task_is_not_done_if_a_call_could_not_ask_for_approval(
     @client.tool(approval=True)
     def send() -> None: ...
 
-    @client.tool
     def outer() -> None:
         with contextlib.suppress(Exception):
             send()
 
     task_id = admin.create_task(agent, max_retries=0)
-    client.run(lambda _: outer(), 1)
+    client.run(lambda _: client.step("outer")(outer), 1)
     assert admin.task(task_id)["status"] == "FAILED"

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import itertools
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
+from typing import Any
 
-_enclosing: ContextVar[frozenset[Work]] = ContextVar("devart_enclosing", default=frozenset())
+_enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", default=())
 
 
 class Attempt:
@@ -16,10 +17,14 @@ class Attempt:
     Attributes:
         waits: whether the task has started to wait.
         gateway_key: this attempt's key, once it was requested.
-        running: the steps and tool calls that are starting or running.
+        running: the steps and tool calls that are starting or running, and have not yielded.
         finished: grows whenever one of them finishes.
         has_unfinished_call: whether a tool call ended without a recorded outcome.
         interruption: an error from a tool that ends the attempt, even if a framework catches it.
+        replayed_steps: the keys of the steps that were replayed.
+        journals: what tools changed in each of a framework's contexts, by the context's id.
+        has_older_api: whether the API is too old for tool calls that wait in place.
+        is_draining: returns whether the worker is shutting down.
     """
 
     def __init__(self) -> None:
@@ -29,11 +34,47 @@ class Attempt:
         self.finished = 0
         self.has_unfinished_call = False
         self.interruption: Exception | None = None
+        self.replayed_steps: list[str] = []
+        self.journals: dict[int, Any] = {}
+        self.has_older_api = False
+        self.is_draining: Callable[[], bool] = lambda: False
         self._occurrences: dict[bytes, Iterator[int]] = {}
 
     def next_occurrence(self, digest: bytes) -> int:
         """Return a tool call's number among the calls with the same digest."""
         return next(self._occurrences.setdefault(digest, itertools.count(1)))
+
+    def enclosing(self) -> list[Work]:
+        """Return the steps and tool calls that the caller is a part of, the outermost first."""
+        return [work for work in _enclosing.get() if work.is_open and work.attempt is self]
+
+    def enclosing_calls(self) -> list[Work]:
+        """Return the tool calls among `enclosing`."""
+        return [work for work in self.enclosing() if work.call_id is not None]
+
+    def note_step(self, name: str) -> None:
+        """Note a step's name in the enclosing calls, whose replay must use it up too."""
+        for work in self.enclosing_calls():
+            work.steps.append(name)
+
+    def interrupt(self, error: Exception, spare: Work | None = None) -> Exception:
+        """End the attempt and the enclosing calls except `spare`. Return the error to raise."""
+        self.interruption = self.interruption or error
+        for work in self.enclosing_calls():
+            work.is_incomplete |= work is not spare
+        return error
+
+    def yield_calls(self) -> bool:
+        """Let the task wait inside the enclosing tool calls. Return whether any of them yielded."""
+        in_the_way = [work for work in self.enclosing() if work in self.running]
+        if not all(work.call_id for work in in_the_way):
+            return False  # A step cannot yield.
+        for work in in_the_way:
+            if not work.send_yield():
+                return False
+            self.finished += 1
+            self.running.discard(work)
+        return bool(in_the_way)
 
     def can_wait(self, *, blocking: bool) -> bool:
         """Return whether the running work can finish while the caller waits for it."""
@@ -50,30 +91,54 @@ class Attempt:
 
 
 class Work:
-    """A step or a tool call, which must finish before its task can wait."""
+    """A step or a tool call, which must finish or yield before its task can wait.
 
-    def __init__(self, attempt: Attempt) -> None:
-        self._attempt = attempt
+    Attributes:
+        key: identifies it in every attempt.
+        send_yield: tells the API that a tool call yields, and returns whether it can.
+        call_id: the id of a tool call that has begun.
+        enclosing: the work that it is a part of.
+        steps: the names of the steps inside a tool call.
+        is_open: whether it is starting or running.
+        is_pending: whether it waits in place for an approval.
+        is_incomplete: whether something inside it ended the attempt.
+    """
+
+    def __init__(
+        self, attempt: Attempt, key: str, send_yield: Callable[[], bool] = lambda: False
+    ) -> None:
+        self.attempt = attempt
+        self.key = key
+        self.send_yield = send_yield
+        self.call_id: str | None = None
         self.thread: int | None = None
+        self.enclosing: list[Work] = []
+        self.steps: list[str] = []
+        self.is_open = False
+        self.is_pending = False
+        self.is_incomplete = False
 
     def enter(self) -> None:
         """Mark the caller, and whatever inherits its context, as part of this work."""
         self.thread = threading.get_ident()
-        _enclosing.set((_enclosing.get() & self._attempt.running) | {self})
+        self.enclosing = [work for work in self.attempt.enclosing() if work is not self]
+        _enclosing.set((*self.enclosing, self))
 
     def leave(self) -> None:
         """Undo `enter` for work that continues in another coroutine."""
-        _enclosing.set(_enclosing.get() - {self})
+        _enclosing.set(tuple(self.enclosing))
 
     def start(self) -> None:
         """Count the work as running. Call this before asking the API to begin it."""
-        self._attempt.running.add(self)
+        self.is_open = True
+        self.attempt.running.add(self)
 
     def withdraw(self) -> None:
         """Undo `start` for work that did not begin."""
-        self._attempt.running.discard(self)
+        self.is_open = False
+        self.attempt.running.discard(self)
 
     def finish(self) -> None:
         """Stop counting the work as running."""
-        self._attempt.finished += 1
+        self.attempt.finished += 1
         self.withdraw()

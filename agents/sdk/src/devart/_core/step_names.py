@@ -57,6 +57,10 @@ class StepNames:
         self._counts[key], self._keys[name] = count, key
         return name
 
+    def skip(self, name: str) -> None:
+        """Use up the name of a step inside a replayed tool call."""
+        self._taken.setdefault(name, [_caller() == self._handler])
+
     def note_unsure(self, name: str, error: str | None) -> None:
         """Note that nobody knows whether this step for once has happened.
 

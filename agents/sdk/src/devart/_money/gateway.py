@@ -109,7 +109,7 @@ class Gateway(Calls):
                 f"inside the handler with sdk.{remedy}"
             )
         if task.attempt_state.interruption is not None:
-            raise task.attempt_state.interruption
+            raise task.attempt_state.interrupt(task.attempt_state.interruption)
         return task.attempt_state.gateway_key or self._request_access(task)[1]
 
     def _request_access(self, task: Task[Any]) -> tuple[str, str]:

@@ -17,8 +17,8 @@ from devart._core import arguments
 from devart._core.errors import Conflict
 from devart._core.models import Task, parse_time
 from devart._core.usd import exact_usd
-from devart._steps.durable import _between_steps, _given_or_in_hand, _leave, _next_key
-from devart._steps.parallel import when_idle
+from devart._steps.durable import _between_steps, _given_or_in_hand, _leave, _wait_key
+from devart._steps.parallel import suspending
 from devart._transport.calls import Calls
 
 _KINDS = frozenset({"sandbox", "publish", "command"})
@@ -121,7 +121,7 @@ class Approvals(Calls):
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: called inside a step or a tool. Request approval between steps.
+            StepRefused: called inside a step. Request approval between steps.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
@@ -133,7 +133,7 @@ class Approvals(Calls):
             "lease_token": task.lease_token,
             "action": _written(action),
             "subject": kind,
-            "key": _next_key(task, key),
+            "key": _wait_key(task, key),
             "summary": summary and arguments.text("summary", summary),
             "cost_usd": exact_usd("cost", cost),
             "preconditions": arguments.names("preconditions", preconditions),
@@ -143,7 +143,7 @@ class Approvals(Calls):
             "expires_in_seconds": _whole_seconds(expires_in),
             "on_expiry": arguments.text("on_expiry", on_expiry),
         }
-        approval = when_idle(task, lambda: self._ask(body))
+        approval = suspending(task, lambda: self._ask(body))
         if approval.status == "PENDING":
             _leave(task, f"for approval of {summary or key}")
         return approval

@@ -19,7 +19,7 @@ from devart._core.models import Child, Event, Settlement, StepPermit, Task, Unit
 from devart._core.task_in_hand import task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
-from devart._steps.parallel import when_idle
+from devart._steps.parallel import suspending
 from devart._steps.steps import Step
 from devart._transport.answers import read_answer
 from devart._transport.calls import Calls
@@ -104,7 +104,7 @@ class Durable(Calls):
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: called inside a step or a tool. Wait between steps.
+            StepRefused: called inside a step. Wait between steps.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
@@ -113,7 +113,7 @@ class Durable(Calls):
             "event": arguments.text("name", name),
             "key": arguments.text("key", key),
             "expires_in_seconds": _whole_seconds(timeout),
-            "step": _next_key(task, _shortened(f"event {name} {key}".rstrip())),
+            "step": _wait_key(task, _shortened(f"event {name} {key}".rstrip())),
         }
         return read_answer(_event, self._outcome(task, wait))
 
@@ -126,7 +126,7 @@ class Durable(Calls):
             task: None for the running handler's task.
         """
         task = _given_or_in_hand(task)
-        self._outcome(task, {"until": arguments.moment("at", at), "step": _next_key(task, "sleep")})
+        self._outcome(task, {"until": arguments.moment("at", at), "step": _wait_key(task, "sleep")})
 
     def wait_for_children(
         self, *, timeout: float = _WEEK_SECONDS, task: Task[Any] | None = None
@@ -145,7 +145,7 @@ class Durable(Calls):
         wait = {
             "children": True,
             "expires_in_seconds": _whole_seconds(timeout),
-            "step": _next_key(task, "children"),
+            "step": _wait_key(task, "children"),
         }
         return read_answer(_children, self._outcome(task, wait))
 
@@ -225,7 +225,7 @@ class Durable(Calls):
     def _outcome(self, task: Task[Any], wait: Mapping[str, Any]) -> Mapping[str, Any]:
         """Return what became of a wait; or leave the task."""
         body = {"lease_token": task.lease_token, **wait}
-        outcome = when_idle(task, lambda: self._wait(task, body))
+        outcome = suspending(task, lambda: self._wait(task, body))
         if outcome is None:
             _leave(task, f"for {wait['step']}")
         return outcome
@@ -265,6 +265,14 @@ def _next_key(task: Task[Any], key: str) -> str:
     if len(name) > _MAX_KEY_CHARACTERS:
         raise ValueError(f"key must be at most {_MAX_KEY_CHARACTERS} characters long")
     return name
+
+
+def _wait_key(task: Task[Any], key: str) -> str:
+    """Name a wait. In a tool it belongs to the call, since other calls may be replayed."""
+    if not (calls := task.attempt_state.enclosing_calls()):
+        return _next_key(task, key)
+    name = _shortened(f"{arguments.identifier('key', key)} in {calls[-1].key}")
+    return f"{name}#{task.attempt_state.next_occurrence(name.encode())}"
 
 
 def _shortened(key: str) -> str:

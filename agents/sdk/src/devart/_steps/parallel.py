@@ -1,6 +1,7 @@
 """Letting parallel steps and tool calls finish before a task waits.
 
-The database refuses to suspend a task while one of them runs, so the request is repeated.
+The database refuses to suspend a task while one of them runs, so the request is repeated. The
+tool calls that enclose the request cannot finish first, so they yield.
 """
 
 from __future__ import annotations
@@ -11,8 +12,9 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, TypeVar
 
-from devart._core.errors import StepRefused
+from devart._core.errors import StepRefused, TaskWaits, TooMany
 from devart._core.models import Task
+from devart._core.threads import in_thread
 
 _T = TypeVar("_T")
 
@@ -24,6 +26,26 @@ class Busy(StepRefused):
     """The API reports that other steps or tool calls are running."""
 
 
+class Pending(StepRefused):
+    """A tool call waits in place for an approval."""
+
+
+def suspending(task: Task[Any], request: Callable[[], _T]) -> _T:
+    """`when_idle` for a wait. If it is refused in a tool, a framework cannot go on without it."""
+
+    def unless_pending() -> _T:
+        if any(work.is_pending for work in task.attempt_state.running.copy()):
+            raise Busy("the task cannot wait while a tool call waits in place for approval")
+        return request()
+
+    try:
+        return when_idle(task, unless_pending)
+    except (StepRefused, TooMany) as refusal:
+        if task.attempt_state.enclosing_calls():
+            task.attempt_state.interrupt(refusal)
+        raise
+
+
 def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
     """Send a request that may suspend the task, and repeat it while other work is in the way."""
     retry = _Retry(task, blocking=True)
@@ -31,6 +53,8 @@ def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
         try:
             return request()
         except StepRefused as refusal:
+            if retry.may_yield(refusal) and task.attempt_state.yield_calls():
+                continue
             for seconds in retry.pauses(refusal):
                 time.sleep(seconds)
 
@@ -42,6 +66,8 @@ async def when_idle_async(task: Task[Any], request: Callable[[], Awaitable[_T]])
         try:
             return await request()
         except StepRefused as refusal:
+            if retry.may_yield(refusal) and await in_thread(task.attempt_state.yield_calls):
+                continue
             for seconds in retry.pauses(refusal):
                 await asyncio.sleep(seconds)
 
@@ -52,16 +78,36 @@ class _Retry:
         self._blocking = blocking
         self._finished = task.attempt_state.finished
         self._deadline = time.monotonic() + _TIMEOUT_SECONDS
+        self._poll_seconds = 0.2
+
+    def may_yield(self, refusal: StepRefused) -> bool:
+        """Return whether the enclosing tool calls may be what is in the way."""
+        return not isinstance(refusal, Pending) and bool(self._task.attempt_state.enclosing_calls())
 
     def pauses(self, refusal: StepRefused) -> Iterator[float]:
         """Yield pauses until the request is worth repeating, or raise the refusal."""
         attempt = self._task.attempt_state
+        if isinstance(refusal, Pending):
+            yield self._poll()
+            return
         overlapped = bool(attempt.running) or attempt.finished != self._finished
         if not (overlapped or isinstance(refusal, Busy)):
             raise refusal
         while attempt.can_wait(blocking=self._blocking) and time.monotonic() < self._deadline:
             yield random.uniform(0.02, 0.06) if overlapped else 0.25
-            if not attempt.running or self._task.lease_lost.is_set():
+            running = attempt.running.copy()
+            if all(work.is_pending for work in running) or self._task.lease_lost.is_set():
+                if running:  # The API knows when a wait in place ends.
+                    yield self._poll()
+                if attempt.waits:
+                    break
                 self._finished = attempt.finished
                 return
+        if attempt.waits:
+            raise TaskWaits(f"task {self._task.id} is waiting")
         raise refusal
+
+    def _poll(self) -> float:
+        self._deadline = time.monotonic() + _TIMEOUT_SECONDS
+        seconds, self._poll_seconds = self._poll_seconds, min(self._poll_seconds * 1.5, 2.0)
+        return seconds

@@ -96,7 +96,8 @@ class Step:
         self._in_thread = in_thread
         self._read = read
         self._is_awaited = False
-        self._work = Work(task.attempt_state)
+        self._work = Work(task.attempt_state, key)
+        task.attempt_state.note_step(key)
 
     def __enter__(self) -> Step:
         self._work.enter()
@@ -112,6 +113,7 @@ class Step:
         self.tries = permit.tries
         if permit.status == "DONE":
             self.saved_usd = permit.cost_usd
+            self._task.attempt_state.replayed_steps.append(self.key)
             self._note_done()
             self._note_result(permit.result)
             _log.info(

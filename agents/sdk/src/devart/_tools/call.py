@@ -4,78 +4,80 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import hashlib
 import inspect
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+import json
+import threading
+import time
+from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from typing import Any
 
-from devart._core.attempt import Work
-from devart._core.backoff import delay_seconds
 from devart._core.errors import (
     BudgetRefused,
     DevartError,
     InvalidArgument,
     LeaseLost,
+    StepRefused,
     TaskDeclined,
     TaskStopped,
     TaskWaits,
     ToolError,
     ToolRejected,
     TooMany,
-    Unavailable,
 )
 from devart._core.logs import get_logger
-from devart._core.models import Task
 from devart._core.text import text_of
+from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
-from devart._steps.durable import _leave
 from devart._steps.parallel import Busy, when_idle, when_idle_async
 from devart._tools import exceptions
-from devart._tools.values import Values
-from devart._transport.calls import Calls
+from devart._tools.context import Contexts
+from devart._tools.injected import Injected
+from devart._tools.permit import Permit
+from devart._tools.values import Values, json_text
 
 _log = get_logger("devart.tools")
 
 
 class ToolCall:
-    """Asks the API whether a call runs, and records its outcome.
+    """Runs a call and records its outcome, or replays it.
+
+    Beside the result, the record has `extra`: an object with the result's types (see `Values`), the
+    changes to the `contexts`, and the names of the `steps` inside the call.
 
     Args:
-        client: the agent's client.
-        task: the task that makes the call.
+        permit: the API's side of the call.
         values: converts the result.
-        request: the `tool`, `arguments`, `effect` and `approval` of the call.
+        injected: the framework's arguments.
         raises: whether a rejection is raised instead of returned.
     """
 
-    def __init__(
-        self,
-        client: Calls,
-        task: Task[Any],
-        values: Values,
-        request: Mapping[str, Any],
-        *,
-        raises: bool,
-    ) -> None:
-        self._client = client
-        self._task = task
+    def __init__(self, permit: Permit, values: Values, injected: Injected, *, raises: bool) -> None:
+        self._permit = permit
         self._values = values
+        self._injected = injected
         self._raises = raises
-        self._name = request["tool"]
-        digest = hashlib.sha256(f"{self._name} {request['arguments']}".encode()).digest()
-        self._request = {**request, "occurrence": task.attempt_state.next_occurrence(digest)}
-        self._work = Work(task.attempt_state)
-        self._permit: Mapping[str, Any] = {}
+        self._name = permit.tool
+        self._task = permit.task
+        self._work = permit.work
+        self._attempt = permit.task.attempt_state
+        self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
+        self._extra: dict[str, Any] = {}
+        self._asking = threading.Lock()
+        self._is_cancelled = False
+        # Stored in place of a result, also by 0.5.0. An error would let the tool run again.
+        self._notice = f"The tool {self._name} ran, but its result could not be saved: "
 
     def run(self, function: Callable[[], Any]) -> Any:
         """Run or replay a plain function."""
-        self._work.enter()
-        with self._busy_ends_attempt():
-            must_run = when_idle(self._task, self._begin)
-        if not must_run:
-            return self._replay()
+        with self._beginning():
+            if not when_idle(self._task, self._begin):
+                for seconds in self._restore():
+                    time.sleep(seconds)
+                return self._replay()
         try:
+            for seconds in self._watch():
+                time.sleep(seconds)
             result = function()
             if inspect.iscoroutine(result):
                 result.close()
@@ -85,125 +87,169 @@ class ToolCall:
             raise
         return self._succeed(result)
 
-    async def run_async(self, function: Callable[[], Awaitable[Any]]) -> Any:
+    async def run_async(self, function: Callable[[], Awaitable[Any]], in_thread: InThread) -> Any:
         """Run or replay an async function."""
-        in_thread = self._client._in_thread
-        self._work.enter()
-        with self._busy_ends_attempt():
-            begin = partial(in_thread, self._begin, self._cancel)
-            must_run = await when_idle_async(self._task, begin)
-        if not must_run:
-            return self._replay()
+        with self._beginning():
+            try:
+                must_run = await when_idle_async(self._task, partial(in_thread, self._begin))
+            except asyncio.CancelledError:
+                await in_thread(self._cancel)
+                raise
+            if not must_run:
+                for seconds in self._restore():
+                    await asyncio.sleep(seconds)
+                return self._replay()
         try:
+            for seconds in self._watch():
+                await asyncio.sleep(seconds)
             result = await function()
         except GeneratorExit:
             raise
         except BaseException as error:
             await in_thread(partial(self._fail, error))
             raise
+        self._note_changes()  # before other coroutines make theirs
         return await in_thread(partial(self._succeed, result))
 
     @contextlib.contextmanager
-    def _busy_ends_attempt(self) -> Iterator[None]:
-        """Keep a framework from completing the task without a call that could not ask."""
+    def _beginning(self) -> Iterator[None]:
+        self._work.enter()
         try:
             yield
         except Busy as error:
-            self._task.attempt_state.interruption = error
+            # A framework would complete the task without the call that could not ask.
+            self._attempt.interrupt(error)
             raise
+        finally:
+            self._contexts.note_decided()
 
     def _begin(self) -> bool:
-        """Return whether the function must run."""
-        if self._task.attempt_state.waits:
-            raise TaskWaits(f"task {self._task.id} is waiting, so tool {self._name} did not start")
-        if self._task.attempt_state.interruption is not None:
-            raise self._task.attempt_state.interruption
-        self._work.start()
-        try:
-            self._permit = self._send("", self._request)
-        except (BudgetRefused, TooMany) as error:
-            # A framework would hand this to the model and complete the task without the call.
-            self._task.attempt_state.interruption = error
-            raise
-        finally:
-            if self._permit.get("verdict") != "run":
-                self._work.withdraw()
-        verdict: str = self._permit["verdict"]
-        if verdict == "busy":
-            raise Busy(
-                f"tool {self._name} needs approval, but the task cannot wait while another step "
-                "or tool call is unfinished. Call it outside of steps and other tools"
-            )
-        if verdict == "waiting":
-            _leave(self._task, f"for approval of tool {self._name}")
-        if verdict == "rejected" and self._raises:
-            raise ToolRejected(self._permit["error"])
-        return verdict == "run"
+        with self._asking:
+            try:
+                return not self._is_cancelled and self._permit.begin()
+            except BaseException:
+                self._contexts.note_decided()
+                raise
 
-    def _replay(self) -> Any:
-        if self._permit["verdict"] == "rejected":
-            return f"Error: {self._permit['error']}"
-        _log.info("replayed tool %s of task %s", self._name, self._task.id)
-        result, error = self._permit.get("result"), self._permit.get("error")
-        if error is not None:
-            raise exceptions.rebuild(error, result)
-        return self._values.read(result or "null")
-
-    def _succeed(self, result: object) -> Any:
-        try:
-            text = self._values.write(result)
-        except Exception as error:  # The user's JSON hook may raise anything.
-            text = self._notice(error)
-        try:
-            self._finish({"result": text})
-        except InvalidArgument as error:
-            self._finish({"result": (text := self._notice(error))})
-        return self._values.read(text)
-
-    def _notice(self, error: Exception) -> str:
-        """Return a result that explains a lost one. An error would let the tool run again."""
-        notice = f"The tool {self._name} ran, but its result could not be saved: {text_of(error)}"
-        _log.warning("%s", notice)
-        return self._values.write(notice[:2000])
-
-    def _cancel(self, began: bool) -> None:
-        if began:
+    def _cancel(self) -> None:
+        """End a call that has not started. If it waits in place, the task is suspended instead."""
+        with self._asking:
+            self._is_cancelled = True
+        if self._work.is_pending:
+            with contextlib.suppress(DevartError, StepRefused, TaskWaits), self._beginning():
+                when_idle(self._task, partial(self._permit.begin, in_place=False))
+        if self._permit.response.get("verdict") == "run":
             self._fail(asyncio.CancelledError())
 
-    def _fail(self, error: BaseException) -> None:
-        is_cancelled = isinstance(error, asyncio.CancelledError)
-        if is_cancelled and self._request["effect"] != "once" and not self._task.should_stop:
-            error = ToolError(f"The call of {self._name} was cancelled.")
-        if not isinstance(error, Exception) or _ends_attempt(error):
-            # The next attempt treats the call as it would after a crash.
-            if isinstance(error, Exception):
-                self._task.attempt_state.interruption = error
-            self._task.attempt_state.has_unfinished_call = True
-            self._work.finish()
-            return
-        text, description = exceptions.record(error)
-        with contextlib.suppress(DevartError):  # The tool's own error says more.
-            self._finish({"error": text, "result": description})
-        if text != text_of(error):
-            raise exceptions.rebuild(text, description) from error
-
-    def _finish(self, outcome: Mapping[str, str]) -> None:
+    @contextlib.contextmanager
+    def _exactly(self) -> Iterator[None]:
+        """Fail the task rather than go on with other data, whatever the framework catches."""
         try:
-            self._send(f"/{self._permit['call_id']}/finish", outcome)
+            yield
+        except Exception as error:
+            remedy = "Pass replay=False to run it in every attempt"
+            if self._permit.is_once:
+                remedy = "Move that part into a tool with replay=False"
+            elif not self._permit.replay:
+                remedy = "Pass replay=False to the other tools that change it too"
+            reason = text_of(error) if type(error) in (TypeError, ValueError) else repr(error)
+            refusal = StepRefused(f"tool {self._name} cannot be replayed: {reason}. {remedy}")
+            self._attempt.interrupt(refusal, spare=self._work)
+            raise refusal from error
+
+    def _watch(self) -> Iterator[float]:
+        with self._exactly():
+            yield from self._contexts.start()
+
+    def _note_changes(self) -> None:
+        # The call has run, so its outcome is recorded before the error ends the attempt.
+        with contextlib.suppress(StepRefused), self._exactly():
+            if changed := self._contexts.finish():
+                self._extra["contexts"] = changed
+
+    def _restore(self) -> Iterator[float]:
+        result = self._permit.response.get("result") or ""
+        with self._exactly():
+            if result.startswith(json_text(self._notice, "result")[:-1]):
+                raise ValueError(json.loads(result).removeprefix(self._notice))
+            self._extra = json.loads(self._permit.response.get("extra") or "{}")
+            for name in self._extra.get("steps", ()):
+                self._task.step_names.skip(name)
+                self._attempt.note_step(name)
+            yield from self._contexts.replay(self._extra.get("contexts", {}))
+
+    def _replay(self) -> Any:
+        result, error = self._permit.response.get("result"), self._permit.response.get("error")
+        if self._permit.response["verdict"] == "rejected":
+            if self._raises:
+                raise ToolRejected(error)
+            return self._values.rejection(f"Error: {error}")
+        _log.info("replayed tool %s of task %s", self._name, self._task.id)
+        if error is not None:
+            raise exceptions.rebuild(error, result)
+        with self._exactly():
+            return self._values.read(result or "null", self._extra, self._injected)
+
+    def _succeed(self, result: object) -> Any:
+        self._note_changes()
+        try:
+            text, types = self._values.write(result, self._injected)
+            if self._permit.replay:
+                result = self._values.read(text, types, self._injected)
+            self._extra.update(types)
+        except Exception as error:  # The user's JSON hook may raise anything.
+            text = self._unsaved(error)
+        if self._attempt.waits or self._work.is_incomplete:
+            self._abandon()  # The tool caught what ended the attempt, so this is not its result.
+        else:
+            self._finish({"result": text})
+        self._permit.check_attempt()
+        return result
+
+    def _unsaved(self, error: Exception) -> str:
+        notice = (self._notice + text_of(error))[:2000]
+        if self._permit.replay:
+            _log.warning(
+                "%s. A replay will fail the task, unless the tool has replay=False", notice
+            )
+        return json_text(notice, "result")
+
+    def _fail(self, error: BaseException) -> None:
+        self._note_changes()
+        is_cancelled = isinstance(error, asyncio.CancelledError)
+        if is_cancelled and not self._permit.is_once and not self._task.should_stop:
+            error = ToolError(f"The call of {self._name} was cancelled.")
+        if self._attempt.waits or self._work.is_incomplete or not isinstance(error, Exception):
+            self._abandon()
+        elif _ends_attempt(error):
+            self._attempt.interrupt(error)
+            self._abandon()
+        else:
+            text, description = exceptions.record(error)
+            with contextlib.suppress(DevartError):  # The tool's own error says more.
+                self._finish({"error": text, "result": description})
+            if text != text_of(error) and self._permit.replay:
+                raise exceptions.rebuild(text, description) from error
+
+    def _abandon(self) -> None:
+        """Record no outcome, so that the next attempt treats the call as it would after a crash."""
+        self._attempt.has_unfinished_call |= self._work in self._attempt.running
+        self._work.finish()
+
+    def _finish(self, outcome: dict[str, str]) -> None:
+        if self._work.steps and not self._attempt.has_older_api:
+            self._extra["steps"] = self._work.steps
+        try:
+            extra = {}
+            if self._extra and self._permit.replay:
+                extra["extra"] = json_text(
+                    self._extra, "the typed result and the context's changes"
+                )
+            self._permit.finish({**outcome, **extra})
+        except (InvalidArgument, ValueError) as error:
+            self._permit.finish({**outcome, "result": self._unsaved(error)})
         finally:
             self._work.finish()
-
-    def _send(self, path: str, body: Mapping[str, Any]) -> Any:
-        """Outlast an outage of the API. Given an error, the model might call the tool again."""
-        path = f"/api/tasks/{self._task.id}/tool-calls{path}"
-        body = {**body, "lease_token": self._task.lease_token}
-        while True:
-            try:
-                return self._client._call("POST", path, body)
-            except Unavailable as error:
-                _log.warning("could not record a call of tool %s, retrying: %s", self._name, error)
-                if self._task.lease_lost.wait(delay_seconds(4)) or self._task.reported:
-                    raise
 
 
 def _ends_attempt(error: Exception) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+import math
 import re
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar, overload
@@ -13,6 +14,7 @@ from devart._core.models import Task
 from devart._core.task_in_hand import task_in_hand
 from devart._steps.durable import _EFFECTS
 from devart._tools.call import ToolCall
+from devart._tools.permit import Permit
 from devart._tools.values import Values
 from devart._transport.calls import Calls
 
@@ -35,6 +37,8 @@ class Tools:
         name: str | None = ...,
         task: Task[Any] | None = ...,
         on_reject: str = ...,
+        wait: float = ...,
+        replay: bool = ...,
     ) -> _F: ...
 
     @overload
@@ -46,9 +50,11 @@ class Tools:
         name: str | None = ...,
         task: Task[Any] | None = ...,
         on_reject: str = ...,
+        wait: float = ...,
+        replay: bool = ...,
     ) -> Callable[[_F], _F]: ...
 
-    def tool(
+    def tool(  # noqa: PLR0913 - keyword options
         self,
         function: Callable[..., Any] | None = None,
         *,
@@ -57,6 +63,8 @@ class Tools:
         name: str | None = None,
         task: Task[Any] | None = None,
         on_reject: str = "return",
+        wait: float = 0,
+        replay: bool = True,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -77,6 +85,9 @@ class Tools:
             task: None for the task that is current at each call.
             on_reject: `return` makes a rejected call return an error message for the model, since
                 frameworks hide exceptions from it. `raise` raises `ToolRejected` instead.
+            wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
+                before the task is suspended.
+            replay: False runs the tool in every attempt, for tools that only read or set state.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -87,6 +98,10 @@ class Tools:
             raise TypeError("approval must be True, False or a plain function")
         if on_reject not in ("return", "raise"):
             raise ValueError("on_reject must be return or raise")
+        if isinstance(wait, bool) or not isinstance(wait, (int, float)) or not 0 <= wait <= 86_400:
+            raise ValueError("wait must be from 0 to 86400 seconds")
+        if not arguments.flag("replay", replay) and (approval or effect == "once"):
+            raise ValueError('replay must be True for a tool with approval or effect="once"')
         if function is None:
             return functools.partial(
                 self.tool,
@@ -95,6 +110,8 @@ class Tools:
                 name=name,
                 task=task,
                 on_reject=on_reject,
+                wait=wait,
+                replay=replay,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -105,11 +122,13 @@ class Tools:
             approval,
             task,
             raises=on_reject == "raise",
+            wait=math.ceil(wait),
+            replay=replay,
         ).wrapper()
 
 
 class _Tool:
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the options of `tool`
         self,
         client: Calls,
         function: Callable[..., Any],
@@ -119,6 +138,8 @@ class _Tool:
         task: Task[Any] | None,
         *,
         raises: bool,
+        wait: int,
+        replay: bool,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -138,6 +159,7 @@ class _Tool:
         self._approval = approval
         self._task = task
         self._raises = raises
+        self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
         self._values = Values(client, function)
 
     def wrapper(self) -> Callable[..., Any]:
@@ -149,7 +171,7 @@ class _Tool:
         async def awaited(*args: Any, **kwargs: Any) -> Any:
             work = functools.partial(self._function, *args, **kwargs)
             call = self._prepare(args, kwargs)
-            return await (work() if call is None else call.run_async(work))
+            return await (work() if call is None else call.run_async(work, self._client._in_thread))
 
         return functools.wraps(self._function)(awaited if _is_async(self._function) else plain)
 
@@ -158,14 +180,15 @@ class _Tool:
         asks = self._needs_approval(args, kwargs)
         task = self._task or task_in_hand()
         if task is not None:
-            text = self._values.arguments(args, kwargs)
+            text, injected = self._values.arguments(args, kwargs)
             request = {
                 "tool": self._name,
                 "arguments": text,
                 "effect": self._effect,
                 "approval": asks,
             }
-            return ToolCall(self._client, task, self._values, request, raises=self._raises)
+            permit = self._permit(task, request)
+            return ToolCall(permit, self._values, injected, raises=self._raises)
         if self._client._is_consuming():
             raise RuntimeError(
                 f"tool {self._name} was called in a thread that has no current task: wrap it "

@@ -6,26 +6,18 @@ import contextlib
 import functools
 import inspect
 import json
-import re
+import sys
 import typing
 from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any
 
+from devart._tools.injected import Injected
+from devart._tools.objects import FRAMEWORKS, attributes, is_record, package_of
+from devart._tools.typed_json import Decoder, Encoder, is_scalar
 from devart._transport.calls import Calls
 
-_MAX_BYTES = 1024 * 1024
-# What frameworks pass to a tool beside the model's arguments, by package and class.
-_CONTEXT_CLASSES = {
-    ("agents", "RunContextWrapper"),
-    ("pydantic_ai", "RunContext"),
-    ("langgraph", "ToolRuntime"),
-    ("langgraph", "Runtime"),
-    ("langchain_core", "BaseRunManager"),
-    ("langchain_core", "BaseCallbackManager"),
-}
-# LangChain marks plain values by their annotation.
-_CONTEXT_ANNOTATION = re.compile(r"\b(RunnableConfig|Injected(State|Store|ToolArg|ToolCallId))\b")
+_MAX_BYTES = 8 * 1024 * 1024
 
 
 class Values:
@@ -35,6 +27,7 @@ class Values:
         self._client = client
         self._function = function
         self._signature = inspect.signature(function)
+        self.home = package_of(function)
 
     def by_name(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> dict[str, Any]:
         """Return a call's arguments, including defaults."""
@@ -46,25 +39,67 @@ class Values:
             named.update(value if is_rest else {name: value})
         return named
 
-    def arguments(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> str:
-        """Return the canonical text of a call's arguments, without a framework's context."""
+    def arguments(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> tuple[str, Injected]:
+        """Return the canonical text of the model's arguments, and the framework's arguments."""
         named = self.by_name(args, kwargs)
-        for name, parameter in self._signature.parameters.items():
-            if name in named and _is_context(parameter, named[name]):
-                del named[name]
-        return self._text(_as_given(named), "arguments", sort_keys=True)
+        injected = Injected(self._signature, named)
+        given = _as_given({name: it for name, it in named.items() if name not in injected.names})
+        try:
+            form = self._form(given, "arguments")
+        except (TypeError, ValueError):
+            form = self._form(_as_given(given, Encoder(self.home).encode), "arguments")
+        return json_text(form, "arguments", sort_keys=True), injected
 
-    def write(self, result: object) -> str:
-        """Return the text of a result."""
-        return self._text(result, "result", sort_keys=False)
+    def write(self, result: object, injected: Injected) -> tuple[str, dict[str, Any]]:
+        """Return the text of a result, and what `read` needs beside it.
 
-    def read(self, text: str) -> Any:
+        For anything but plain data that is `typed`: the typed form, or True if the text is that.
+        """
+        if not (_is_content_and_artifact(result) or self._has_types(result, set())):
+            return self._plain(result), {}
+        convert = functools.partial(self._client.json_form, name="result", escape=True)
+        typed = Encoder(self.home, injected.refer, convert).encode(result)
+        try:
+            return self._plain(result), {"typed": typed}
+        except (TypeError, ValueError):
+            return json_text(typed, "result"), {"typed": True}
+
+    def read(self, text: str, extra: Mapping[str, Any], injected: Injected) -> Any:
+        """Return the result that `write` was given, or for plain data its stored form."""
+        if (typed := extra.get("typed")) is None:
+            return self._read_plain(text)
+        form = json.loads(text) if typed is True else typed
+        return Decoder(self.home, injected.resolve).decode(form)
+
+    def rejection(self, message: str) -> object:
+        """Return a message for the model, as a pair if LangChain expects content and artifact."""
+        returns = str(self._signature.return_annotation).removeprefix("typing.").lower()
+        pair = (message, None)
+        return pair if returns.startswith("tuple[") and _is_content_and_artifact(pair) else message
+
+    def _has_types(self, value: Any, seen: set[int]) -> bool:
+        """Return whether a value contains bytes, an image or one of a framework's own types."""
+        if is_scalar(value) or id(value) in seen:
+            return isinstance(value, (bytes, bytearray))
+        seen.add(id(value))
+        if {package_of(cls) for cls in type(value).__mro__} & {*FRAMEWORKS, "PIL"}:
+            return True
+        if isinstance(value, Mapping):
+            value = value.values()
+        elif not isinstance(value, (list, tuple, set, frozenset)):
+            value = attributes(value).values() if is_record(type(value), self.home) else ()
+        return any(self._has_types(item, seen) for item in value)
+
+    def _plain(self, result: object) -> str:
+        return json_text(self._form(result, "result"), "result")
+
+    def _read_plain(self, text: str) -> Any:
         """Return a result as the annotated type if it fits, and otherwise as plain JSON."""
         if self._result_adapter is not None:
             with contextlib.suppress(TypeError, ValueError):
                 result = self._result_adapter.validate_json(text)
                 # A base class would drop the fields of a subclass.
-                if json.loads(self.write(result)) == json.loads(text):
+                if json.loads(self._plain(result)) == json.loads(text):
                     return result
         return json.loads(text)
 
@@ -78,28 +113,39 @@ class Values:
         except Exception:  # no annotation, no Pydantic, or a type that it does not know
             return None
 
-    def _text(self, value: object, name: str, *, sort_keys: bool) -> str:
+    def _form(self, value: object, name: str) -> Any:
         try:
-            form = self._client.json_form(value, name, escape=True)
+            return self._client.json_form(value, name, escape=True)
         except (TypeError, ValueError) as error:
             try:  # Frameworks accept Pydantic's types, such as URLs and naive datetimes.
-                form = json.loads(_adapter(Any).dump_json(value, by_alias=True))
+                return json.loads(_adapter(Any).dump_json(value, by_alias=True))
             except (ImportError, ValueError):
                 raise error from None
-        text = json.dumps(
-            form, default=str, ensure_ascii=False, separators=(",", ":"), sort_keys=sort_keys
-        )
-        if (size := len(text.encode())) > _MAX_BYTES:
-            raise ValueError(f"{name} must be at most 1 MiB as JSON, not {size} bytes")
-        return text
 
 
-def _as_given(value: Any) -> Any:
+def json_text(form: object, name: str, *, sort_keys: bool = False) -> str:
+    """Return JSON text, or raise `ValueError` if it is too long to store."""
+    text = json.dumps(
+        form, default=str, ensure_ascii=False, separators=(",", ":"), sort_keys=sort_keys
+    ).encode(errors="backslashreplace")
+    if len(text) > _MAX_BYTES:
+        raise ValueError(f"{name} must be at most 8 MiB as JSON, not {len(text)} bytes")
+    return text.decode()
+
+
+def _is_content_and_artifact(result: object) -> bool:
+    """LangChain's decorator, which says so, is applied after ours and cannot be seen from here."""
+    return isinstance(result, tuple) and len(result) == 2 and "langchain_core" in sys.modules
+
+
+def _as_given(value: Any, write_bytes: Callable[[Any], Any] = lambda it: it) -> Any:
     """Leave out the defaults of Pydantic models, which can differ in each attempt."""
     if isinstance(value, dict):
-        return {name: _as_given(member) for name, member in value.items()}
+        return {name: _as_given(member, write_bytes) for name, member in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_as_given(item) for item in value]
+        return [_as_given(item, write_bytes) for item in value]
+    if isinstance(value, (bytes, bytearray)):
+        return write_bytes(value)
     if hasattr(type(value), "model_fields_set"):
         return value.model_dump(mode="json", by_alias=True, exclude_unset=True)
     return value
@@ -109,10 +155,3 @@ def _adapter(annotation: Any) -> Any:
     from pydantic import TypeAdapter  # noqa: PLC0415 - optional
 
     return TypeAdapter(annotation)
-
-
-def _is_context(parameter: inspect.Parameter, value: object) -> bool:
-    if parameter.name == "self" or (parameter.name == "cls" and isinstance(value, type)):
-        return True
-    classes = {(cls.__module__.partition(".")[0], cls.__name__) for cls in type(value).__mro__}
-    return bool(classes & _CONTEXT_CLASSES or _CONTEXT_ANNOTATION.search(str(parameter.annotation)))

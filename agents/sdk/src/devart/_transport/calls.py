@@ -7,6 +7,7 @@ from typing import Any, Protocol, TypeVar
 
 from devart._core.models import Task
 from devart._core.task_in_hand import NoTask
+from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience
 
 _T = TypeVar("_T")
@@ -30,6 +31,8 @@ class Call(Protocol):
 
 class Calls:
     """Calls of the API, and threads to wait for them in. A part of `Client`."""
+
+    _newer_api: NewerApi
 
     def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
         """Return what a value is sent as; see `Client.json_form`."""

@@ -339,6 +339,7 @@ class Worker:
         return True
 
     def _work(self, task: Task) -> None:
+        task.attempt_state.is_draining = self._stopping.is_set
         try:
             with self._heartbeat.hold(task):
                 outcome = None if self._leaving.is_set() else self._handle(task)

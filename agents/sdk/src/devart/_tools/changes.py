@@ -1,0 +1,214 @@
+"""Finding the changes to a context, and making them again in place."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+from collections import UserDict, UserList, deque
+from collections.abc import Iterator
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any
+
+from devart._core.models import Task
+from devart._tools.objects import attributes, is_own, is_record
+from devart._tools.typed_json import Decoder, Encoder, is_scalar
+
+_ABSENT = object()
+_DICTS = (dict, UserDict)
+_LISTS = (list, deque, UserList)
+
+
+@dataclass
+class Change:
+    """One change, as it is stored.
+
+    Attributes:
+        place: what changed, such as `context.cart`.
+        action: `set` or `delete` a member, `extend` or `fill` a list, `update` a set, or `unsaved`.
+        form: the changed object, the member's key and the new value. For `unsaved`, the reason.
+        before: if the new value may derive from the old one, a fingerprint of the old one.
+        after: a fingerprint of the new value.
+    """
+
+    place: str
+    action: str
+    form: Any
+    before: str | None = None
+    after: str | None = None
+
+    def overlaps(self, place: str) -> bool:
+        """Return whether this is a change of `place`, of a part of it, or of what contains it."""
+        return f"{place}.".startswith(f"{self.place}.") or self.place.startswith(f"{place}.")
+
+
+class Snapshot:
+    """A shallow copy of each object in a context. Clients and locks are not looked into."""
+
+    def __init__(self, name: str, root: object, home: str) -> None:
+        self._name = name
+        self._root = root
+        self._home = home
+        self._objects: dict[int, tuple[object, tuple[Any, ...], Any]] = {}
+        queue: deque[tuple[object, tuple[Any, ...]]] = deque([(root, ())])
+        while queue:
+            value, path = queue.popleft()
+            if id(value) not in self._objects:
+                content = self._content(value)
+                self._objects[id(value)] = value, path, content
+                queue.extend(
+                    (item, (*path, key))
+                    for key, item in _members(content)
+                    if not is_scalar(item) or isinstance(item, bytearray)
+                )
+
+    def changes(self, later: Snapshot) -> list[Change]:
+        """Return what has changed up to a later snapshot."""
+        found, encoder = [], Encoder(self._home, self._refer)
+        for identity, (target, path, old) in self._objects.items():
+            if identity not in later._objects:
+                continue
+            new = later._objects[identity][2]
+            for action, key, value in _differences(old, new):
+                is_member = isinstance(old, dict)
+                place = ".".join(map(str, (self._name, *path, *([key] if is_member else []))))
+                change = Change(place, "unsaved", f"a {type(target).__name__} cannot be stored")
+                found.append(change)
+                if action == "unsaved":
+                    continue
+                try:
+                    change.form, change.action = encoder.encode([target, key, value]), action
+                except (TypeError, RecursionError) as error:
+                    change.form = str(error)
+                    continue
+                before, after = (old.get(key), value) if is_member else (old, new)
+                if action != "update" and _may_derive(after, before):
+                    change.before, change.after = _fingerprint(before), _fingerprint(after)
+        return found
+
+    def adopt(self, later: Snapshot, made: list[list[Any]]) -> None:
+        """Take in replayed changes, but not what running calls have changed at the same time."""
+        contents = {identity: content for identity, (_, _, content) in self._objects.items()}
+        for target, key, _ in made:
+            old, new = contents.get(id(target)), self._content(target)
+            if not isinstance(old, dict):
+                contents[id(target)] = new
+            elif key in new:
+                old[key] = new[key]
+            else:
+                old.pop(key, None)
+        self._objects = {
+            identity: (value, path, contents.get(identity, content))
+            for identity, (value, path, content) in later._objects.items()
+        }
+
+    def _content(self, value: Any) -> Any:
+        for kinds, copy in ((_DICTS, dict), ((*_LISTS, tuple), list), (set, set)):
+            if isinstance(value, kinds):
+                return copy(value)
+        if isinstance(value, (io.StringIO, io.BytesIO)):
+            return value.closed or value.getvalue()
+        cls = type(value)
+        if isinstance(value, bytearray) or hasattr(cls, "__array__"):
+            return repr(value)
+        own, record = is_own(cls, self._home), is_record(cls, self._home)
+        if isinstance(value, (Task, type)) or not (own or record or value is self._root):
+            return None
+        members = attributes(value).items()
+        return {name: it for name, it in members if (own and record) or not name.startswith("_")}
+
+    def _refer(self, value: object) -> Any:
+        if id(value) not in self._objects or isinstance(value, (tuple, frozenset)):
+            return None
+        return Encoder(self._home).encode(self._objects[id(value)][1])
+
+
+def decode(changes: list[Change], root: object, home: str) -> list[Any]:
+    """Return the operands of each change. Their paths are valid until the first one is made."""
+
+    def resolve(path: Any) -> object:
+        value: Any = root
+        for key in Decoder(home, resolve).decode(path):
+            is_container = isinstance(value, (*_DICTS, *_LISTS, tuple))
+            value = value[key] if is_container else getattr(value, key)
+        return value
+
+    decoder = Decoder(home, resolve)
+    return [None if it.action == "unsaved" else decoder.decode(it.form) for it in changes]
+
+
+def make(change: Change, operands: list[Any], *, raced: bool) -> None:
+    """Make a change. `raced` says that a call which ran in this attempt changed the same place."""
+    target, key, value = operands
+    current = target
+    if change.action in ("set", "delete"):
+        current = target.get(key) if isinstance(target, _DICTS) else getattr(target, key, None)
+    if change.before not in (None, found := _fingerprint(current)):
+        if found == change.after and not raced and _is_made(change, current, value):
+            return  # The context outlives the attempt.
+        # A float that differs at the start of each attempt is usually the time.
+        if not (change.action == "extend" if raced else isinstance(value, float)):
+            raise ValueError(f"it changed {change.place}, which now starts from another value")
+    if change.action == "update":
+        target.difference_update(key)
+        target.update(value)
+    elif change.action in ("extend", "fill"):
+        if change.action == "fill":
+            target.clear()
+        target.extend(value)
+    elif not isinstance(target, _DICTS):
+        object.__setattr__(target, key, value)
+        if change.action == "delete":
+            object.__delattr__(target, key)
+    elif change.action == "set":
+        target[key] = value
+    else:
+        target.pop(key, None)
+
+
+def _is_made(change: Change, current: Any, value: Any) -> bool:
+    if change.action == "set":
+        return bool(current == value)
+    return bool(list(current)[-len(value) :] == value)
+
+
+def _members(content: object) -> Iterator[tuple[Any, Any]]:
+    if isinstance(content, dict):
+        yield from content.items()
+    elif isinstance(content, list):
+        yield from enumerate(content)
+
+
+def _differences(old: Any, new: Any) -> Iterator[tuple[str, Any, Any]]:
+    if isinstance(old, dict):
+        yield from (("delete", key, None) for key in old if key not in new)
+        for key, value in new.items():
+            if not _is_same(old.get(key, _ABSENT), value):
+                yield "set", key, value
+    elif isinstance(old, list):
+        if len(new) < len(old) or not all(map(_is_same, old, new)):
+            yield "fill", None, new
+        elif len(new) > len(old):
+            yield "extend", None, new[len(old) :]
+    elif old != new:
+        yield ("update", old - new, new - old) if isinstance(old, set) else ("unsaved", None, None)
+
+
+def _is_same(old: object, new: object) -> bool:
+    return old is new or (is_scalar(old) and type(old) is type(new) and old == new)
+
+
+def _may_derive(new: object, old: object) -> bool:
+    """Return whether a change may be a sum or a concatenation, which an assignment would spoil."""
+    if isinstance(new, str):
+        return isinstance(old, str) and new.startswith(old)
+    kinds = (int, float, Decimal, list, tuple, dict, set)
+    return isinstance(new, kinds) and not isinstance(new, bool)
+
+
+def _fingerprint(value: object) -> str:
+    """Identify a collection by its length, since its items may have new ids or times."""
+    if isinstance(value, (*_DICTS, *_LISTS, tuple, set)):
+        return f"{len(value)} items"
+    text = repr(value) if is_scalar(value) else type(value).__name__
+    return hashlib.sha256(text.encode()).hexdigest()[:16]

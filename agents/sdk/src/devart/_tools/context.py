@@ -1,0 +1,180 @@
+"""Recording and replaying what tool calls change in a framework's context.
+
+Parallel calls share a context, and nothing shows which of them made a change. So each start and end
+of a call closes an entry, which is stored with all the calls that were running. A replay applies
+each entry once, in the original order.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+import uuid
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from devart._core.attempt import Attempt, Work
+from devart._tools import changes
+from devart._tools.changes import Change, Snapshot
+from devart._tools.typed_json import is_scalar
+
+# How long a call waits for a parallel one that came first. The model may not make that call again.
+_ORDER_SECONDS = 5.0
+_PAUSE_SECONDS = 0.01
+
+# Has an `id`, its `changes`, the keys of the `calls` that may have made them, and the id and calls
+# of the entry that it comes `after`.
+Entry = dict[str, Any]
+
+
+class Contexts:
+    """The contexts of one call. The methods raise if a replay would leave other data in them."""
+
+    def __init__(self, attempt: Attempt, work: Work, roots: Mapping[str, Any], home: str) -> None:
+        self._work = work
+        self._journals: dict[str, _Journal] = {
+            name: attempt.journals.setdefault(id(root), _Journal(name, root, home))
+            for name, root in roots.items()
+            if not is_scalar(root)
+        }
+        for journal in self._journals.values():
+            journal.undecided.add(work)
+
+    def note_decided(self) -> None:
+        """Let parallel calls start, since this one has no changes to replay, or no more."""
+        for journal in self._journals.values():
+            journal.undecided.discard(self._work)
+
+    def start(self) -> Iterator[float]:
+        """Yield pauses until parallel calls are replayed, and start to record."""
+        self.note_decided()
+        deadline = time.monotonic() + _ORDER_SECONDS
+        for journal in self._journals.values():
+            while journal.undecided and time.monotonic() < deadline:
+                yield _PAUSE_SECONDS
+            journal.start(self._work)
+
+    def finish(self) -> dict[str, list[Entry]]:
+        """Return the call's entries by context."""
+        found = {name: journal.finish(self._work) for name, journal in self._journals.items()}
+        return {name: entries for name, entries in found.items() if entries}
+
+    def replay(self, recorded: Mapping[str, list[Entry]]) -> Iterator[float]:
+        """Yield pauses until the call's entries are applied."""
+        for name, entries in recorded.items():
+            if name not in self._journals:
+                raise ValueError(f"it changed {name}, which this call does not have")
+            self._journals[name].replay(entries, waits=True)
+        self.note_decided()
+        deadline = time.monotonic() + _ORDER_SECONDS
+        for name, entries in recorded.items():
+            while not self._journals[name].replay(entries, waits=time.monotonic() < deadline):
+                yield _PAUSE_SECONDS
+
+
+class _Journal:
+    """The changes to one context in one attempt."""
+
+    def __init__(self, name: str, root: object, home: str) -> None:
+        self.undecided: set[Work] = set()
+        self._name = name
+        self._root = root
+        self._home = home
+        self._lock = threading.Lock()
+        self._running: dict[Work, list[Entry]] = {}
+        self._snapshot: Snapshot | None = None
+        self._last: list[Any] | None = None
+        self._queued: dict[str, Entry] = {}
+        self._applied: set[str] = set()
+        # By call: the places that it changed by running, and the replayed changes it may have made.
+        self._ran: dict[str, set[str]] = {}
+        self._replayed: dict[str, list[Change]] = {}
+
+    def start(self, work: Work) -> None:
+        with self._lock:
+            self._close_entry()
+            self._snapshot = self._snapshot or self._look()
+            self._running[work] = []
+
+    def finish(self, work: Work) -> list[Entry]:
+        with self._lock:
+            self._close_entry()
+            self._ran.setdefault(work.key, set())
+            entries = self._running.pop(work, [])
+            if not self._running:
+                self._snapshot = None
+            return entries
+
+    def replay(self, entries: list[Entry], *, waits: bool) -> bool:
+        """Apply the entries whose turn it is, and return whether these are all applied."""
+        with self._lock:
+            own = {it["id"]: it for it in entries if it["id"] not in self._applied}
+            self._queued.update(own)
+            self._close_entry()
+            for entry in () if waits else own.values():
+                self._apply(entry)
+            while due := next(filter(self._is_due, self._queued.values()), None):
+                self._apply(due)
+            return own.keys() <= self._applied
+
+    def _look(self) -> Snapshot:
+        return Snapshot(self._name, self._root, self._home)
+
+    def _close_entry(self) -> None:
+        if (earlier := self._snapshot) is None:
+            return
+        self._snapshot = self._look()
+        if not (found := earlier.changes(self._snapshot)):
+            return
+        outer = {it for work in self._running for it in work.enclosing}
+        calls = [work.key for work in self._running if work not in outer]
+        for call in calls:
+            self._ran.setdefault(call, set()).update(change.place for change in found)
+            for change in self._replayed.get(call, ()):
+                self._is_redone(change, [call])
+        stored = [vars(change) for change in found]
+        self._add({"id": uuid.uuid4().hex, "calls": calls, "changes": stored})
+
+    def _add(self, entry: Entry) -> None:
+        entry = {**entry, "after": self._last}
+        self._applied.add(entry["id"])
+        self._last = [entry["id"], entry["calls"]]
+        for entries in self._running.values():
+            entries.append(entry)
+
+    def _is_due(self, entry: Entry) -> bool:
+        if entry["after"] is not None:
+            earlier, calls = entry["after"]
+            if earlier not in self._applied and not self._ran.keys() >= set(calls):
+                return False
+        # What cannot be stored may be the work of a parallel call that runs again.
+        return len(entry["calls"]) == 1 or all(
+            it["action"] != "unsaved" or self._is_redone(Change(**it), entry["calls"])
+            for it in entry["changes"]
+        )
+
+    def _is_redone(self, change: Change, calls: list[str]) -> bool:
+        """Return whether one of the calls ran again and changed the same place."""
+        is_redone = any(change.overlaps(it) for call in calls for it in self._ran.get(call, ()))
+        if is_redone and change.before is not None:
+            raise ValueError(
+                f"parallel calls changed {change.place}, and only some of them are replayed"
+            )
+        return is_redone
+
+    def _apply(self, entry: Entry) -> None:
+        found = [Change(**it) for it in entry["changes"]]
+        decoded = changes.decode(found, self._root, self._home)
+        for change, operands in zip(found, decoded, strict=True):
+            if self._is_redone(change, entry["calls"]):
+                continue
+            if change.action == "unsaved":
+                raise ValueError(f"it changed {change.place}, and {change.form}")
+            raced = any(change.place in places for places in self._ran.values())
+            changes.make(change, operands, raced=raced)
+        for call in entry["calls"]:
+            self._replayed.setdefault(call, []).extend(found)
+        del self._queued[entry["id"]]
+        self._add(entry)
+        if self._snapshot is not None:
+            self._snapshot.adopt(self._look(), [it for it in decoded if it is not None])

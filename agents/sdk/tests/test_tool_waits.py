@@ -1,0 +1,163 @@
+"""Tools that wait in place, and approvals and waits inside tools."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import pytest
+from admin import Admin, Agent
+
+from devart import Client, Task, TaskThreads
+from devart.testing import Rehearsal
+
+Eventually = Callable[[Callable[[], bool]], None]
+Finish = Callable[..., tuple[Any, int, int]]
+
+
+@pytest.fixture
+def task_id(admin: Admin, agent: Agent, short_pauses: None) -> str:
+    return admin.create_task(agent, max_retries=0)
+
+
+@contextlib.contextmanager
+def running(client: Client, handle: Callable[[Task], object]) -> Iterator[None]:
+    with ThreadPoolExecutor(1) as threads:
+        worker = threads.submit(client.run, handle, wait_seconds=1)
+        try:
+            yield
+        finally:
+            client.stop()
+        worker.result()
+
+
+@pytest.fixture
+def finish(admin: Admin, client: Client, task_id: str, eventually: Eventually) -> Finish:
+    """Decide requests until the task is done. Return its result, attempts and approvals."""
+
+    def run(handle: Callable[[Task], object], decision: str = "approve") -> tuple[Any, int, int]:
+        decided: list[str] = []
+
+        def has_ended() -> bool:
+            for approval_id in admin.pending_approvals(task_id):
+                approver.decide(approval_id, decision)
+                decided.append(approval_id)
+            return admin.task(task_id)["status"] in ("DONE", "FAILED")
+
+        approver = Admin(admin.api_url, os.environ["DEVART_TOKEN"])
+        with contextlib.closing(approver), running(client, handle):
+            eventually(has_ended)
+        task = admin.task(task_id)
+        assert task["status"] == "DONE", task["last_error"]
+        return task["result"], task["attempt"], len(decided)
+
+    return run
+
+
+def test_parallel_calls_wait_in_place_even_inside_a_step(client: Client, finish: Finish) -> None:
+    @client.tool(approval=True, wait=300)
+    async def send(to: str) -> str:
+        return to
+
+    async def both() -> object:
+        return await asyncio.gather(send("ada"), send("bob"))
+
+    assert finish(lambda _: client.step("both")(both)) == (["ada", "bob"], 1, 2)
+
+
+def test_a_rejection_ends_a_wait_in_place(client: Client, finish: Finish) -> None:
+    result, attempts, _ = finish(lambda _: client.tool(len, approval=True, wait=300)("a"), "reject")
+    assert ("Ada decided." in result, attempts) == (True, 1)
+
+
+@pytest.mark.parametrize("cause", ["timeout", "shutdown", "cancellation"])
+def test_a_wait_in_place_that_ends_suspends_the_task_on_the_same_approval(
+    admin: Admin, client: Client, task_id: str, finish: Finish, eventually: Eventually, cause: str
+) -> None:
+    asked = threading.Event()
+
+    @client.tool(approval=True, wait=1 if cause == "timeout" else 300)
+    async def send() -> str:
+        return "sent"
+
+    @client.tool
+    async def outer() -> str:
+        return await send()
+
+    async def handle(task: Task) -> object:
+        call = asyncio.create_task(outer())
+        if cause == "cancellation" and task.attempt == 1:
+            await asyncio.to_thread(asked.wait, 60)
+            call.cancel()
+        return str(*await asyncio.gather(call, return_exceptions=True))
+
+    with running(client, handle):
+        eventually(lambda: bool(admin.pending_approvals(task_id)))
+        approvals = admin.pending_approvals(task_id)
+        asked.set()
+        if cause == "shutdown":
+            client.stop()
+        eventually(lambda: admin.task(task_id)["status"] == "AWAITING_APPROVAL")
+    assert admin.pending_approvals(task_id) == approvals
+    assert finish(handle) == ("sent", 2, 1)
+
+
+def test_another_wait_lets_a_call_that_waits_in_place_finish(
+    client: Client, finish: Finish, eventually: Eventually
+) -> None:
+    sent: list[int] = []
+
+    def handle(task: Task) -> object:
+        send = client.tool(lambda: sent.append(task.attempt), name="send", approval=True, wait=300)
+        with TaskThreads(1) as threads:
+            call, work = threads.submit(send), task.attempt_state.running
+            eventually(lambda: call.done() or any(it.is_pending for it in work.copy()))
+            client.request_approval("deploy")
+        return sent
+
+    assert finish(handle) == ([1], 2, 2)
+
+
+def test_parallel_tools_that_catch_everything_get_their_nested_approvals(
+    client: Client, finish: Finish
+) -> None:
+    sent: list[str] = []
+
+    @client.tool
+    def outer(to: str) -> str:
+        with contextlib.suppress(BaseException):
+            client.tool(sent.append, approval=True)(to)
+            return to
+        return "An error occurred"
+
+    def handle(_: Task) -> object:
+        with TaskThreads(2) as threads:
+            return list(threads.map(outer, ["ada", "bob"]))
+
+    result, _, approvals = finish(handle)
+    assert (result, sorted(sent), approvals) == (["ada", "bob"], ["ada", "bob"], 2)
+
+
+def test_each_call_has_its_own_waits(client: Client, finish: Finish) -> None:
+    @client.tool
+    def ask() -> bool:
+        return client.request_approval("deploy").approved
+
+    assert finish(lambda _: [ask(), ask()]) == ([True, True], 3, 2)
+
+
+def test_a_refused_wait_inside_a_tool_cannot_be_swallowed() -> None:
+    harness = Rehearsal()
+
+    @harness.sdk.tool
+    def wait() -> None:
+        with contextlib.suppress(Exception):
+            harness.sdk.wait_for_event("reply")
+
+    with pytest.raises(ValueError, match="still running"):
+        harness.run(lambda _: harness.sdk.step("outer")(wait))
