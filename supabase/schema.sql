@@ -6792,6 +6792,39 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0710_planned_calls.sql', '8e1e345594486ab64ce35ce291571792fcb770a57a00b7e168136573cc7ba60f');
 commit;
 
+-- ---- sql/incremental/0720_committed_calls.sql ----
+
+begin;
+-- Replay that follows a conversation although its requests have changed.
+
+set local role devart_owner;
+
+alter table devart.model_calls add column turn jsonb, add column request_changes text;
+
+alter table devart.tool_calls
+    add column extra text,
+    add column asked_by uuid,
+    add column nested_in text[],
+    add column yielded boolean;
+
+-- Attempt 0 is the record that a fork inherits.
+create table devart_private.replay_attempts (
+    -- Not a foreign key. tasks_after_delete_steps deletes the rows of a task.
+    task_id uuid not null,
+    attempt int not null,
+    -- When the attempt last started a `once` step or tool, or asked a user about an action.
+    committed_at timestamptz,
+    -- Only identical requests match, in this attempt and for its calls in later ones.
+    is_exact boolean not null default false,
+    primary key (task_id, attempt)
+);
+
+create index approvals_in_place_idx on devart.approvals (subject_id)
+    where status = 'PENDING' and detail ? 'waits_until';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'b0c5ed408c7f950f8eae259ea26f45e915a318c195a8b7e7e7390888e2ab61b4');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -8625,6 +8658,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'Whether requests and responses of model calls are stored. Without them a task that is '
      'attempted again pays for its calls again.',
      '{"type": "boolean"}'),
+    ('replay_matching', '"conversation"',
+     'With conversation, the model calls that led to an effect or an approval request are replayed '
+     'even if their requests have changed. With exact, only identical requests are replayed.',
+     '{"type": "string", "enum": ["conversation", "exact"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',
@@ -13096,16 +13133,27 @@ create or replace function devart.replay_task(
 )
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
-#variable_conflict use_column
+begin
+    perform devart_private.require_supervisor('tasks');
+    return devart_private.copy_task(
+        replay_task.task_id, replay_task.payload, null, replay_task.idempotency_key);
+end
+$$;
+
+-- The new task of replay_task and fork_task. A null payload or list keeps the original's.
+create or replace function devart_private.copy_task(
+    p_task_id uuid, p_payload jsonb, p_capabilities text[], p_key text
+)
+returns devart.tasks language plpgsql
+set search_path = pg_catalog, pg_temp as $$
 declare
     v_digest bytea;
     v_task devart.tasks;
     v_old devart.approvals;
 begin
-    perform devart_private.require_supervisor('tasks');
-    if replay_task.idempotency_key is not null then
+    if p_key is not null then
         v_digest := sha256(convert_to(concat(
-            'replay ', replay_task.task_id, replay_task.payload::devart.task_payload), 'UTF8'));
+            'replay ', p_task_id, p_payload::devart.task_payload), 'UTF8'));
     end if;
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
@@ -13113,25 +13161,26 @@ begin
         idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
     )
     select
-        o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
-        o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
-        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
+        o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
+        coalesce(p_capabilities, o.required_capabilities), o.max_retries,
+        o.estimated_cost_usd, o.timeout_seconds,
+        o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
         o.project_id, o.concurrency_key, o.concurrency_limit
-    from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
+    from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
     ) where idempotency_key is not null do nothing
     returning t.* into v_task;
     if not found then
         return devart_private.earlier_replay(
-            replay_task.task_id, replay_task.idempotency_key, v_digest);
+            p_task_id, p_key, v_digest);
     end if;
-    v_old.subject_id := replay_task.task_id;
+    v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)
     from devart_private.involved_in_task(v_old) i
     group by i.id;
-    perform devart_private.link_as(replay_task.task_id, v_task.id, null);
+    perform devart_private.link_as(p_task_id, v_task.id, null);
     return v_task;
 end
 $$;
@@ -13753,14 +13802,22 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The secret for an agent whose key the API has checked; no row if it does not hold this lease.
+-- The attempt is handed to another program, as under the runner. That program's own tools run again
+-- in every attempt, so only its identical requests are replayed.
 create or replace function devart_private.issue_task_token(
     p_agent_id uuid, p_key_id text, p_task_id uuid, p_lease_token uuid
 )
-returns setof bytea language sql stable security definer
+returns setof bytea language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.task_token_secret(
-        devart_private.seal_lease_token(p_lease_token), p_key_id)
-    from devart_private.attempt_under(p_agent_id, p_task_id, p_lease_token)
+begin
+    perform from devart_private.attempt_under(p_agent_id, p_task_id, p_lease_token);
+    if found then
+        perform devart_private.match_exactly(t.id, t.attempt)
+        from devart.tasks t where t.id = p_task_id;
+        return next devart_private.task_token_secret(
+            devart_private.seal_lease_token(p_lease_token), p_key_id);
+    end if;
+end
 $$;
 
 -- The lease that a token belongs to; no row if the secret is wrong or the lease has ended.
@@ -14912,6 +14969,7 @@ $$;
 
 -- The first running step of the current attempt whose result would be lost without the lease. The
 -- gateway finishes the calls of tool servers, which have their hold from the start, without one.
+-- A tool call that has yielded does not count.
 create or replace function devart_private.running_step(p_task_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14920,6 +14978,9 @@ begin
         select s.key
         from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
         where t.id = p_task_id and s.status = 'RUNNING' and s.hold_id is null
+          and s.key not in (
+              select devart_private.tool_step_key(c) from devart.tool_calls c
+              where c.task_id = p_task_id and c.attempt = t.attempt and c.yielded)
         order by s.started_at limit 1);
 end
 $$;
@@ -15135,6 +15196,7 @@ begin
     delete from devart.task_steps s where s.task_id = old.id;
     delete from devart.task_logs l where l.task_id = old.id;
     delete from devart.tool_calls c where c.task_id = old.id;
+    delete from devart_private.replay_attempts a where a.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
@@ -15205,6 +15267,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     delete from devart.task_steps s where s.task_id = new.id and s.effect <> 'once';
+    perform devart_private.match_exactly(new.id, new.attempt);
     return null;
 end
 $$;
@@ -16197,7 +16260,15 @@ begin
             'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
             'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
     end if;
-    if v_task.attempt > 1 then
+    if v_task.status in ('TODO', 'IN_PROGRESS') then
+        v_why := v_why || coalesce((
+            select jsonb_build_object('approval_id', a.id, 'why', format(
+                '%s A call of %s is waiting for approval.', v_why ->> 'why', a.detail ->> 'tool'))
+            from devart.approvals a
+            where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+        ), '{}');
+    end if;
+    if v_task.attempt > 1 or v_task.replay_of is not null then
         v_why := v_why
             || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
     end if;
@@ -23358,7 +23429,8 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
+    join devart.model_calls p on p.id = b.call_id
+    cross join lateral coalesce(p.task_id, p.agent_id, p.key_id, p.service_id) as o (id)
     where c.id = model_call_bodies.call_id
       and (devart.reads_prompts() or c.user_id = devart.my_user_id())
       and (devart_private.sees_project(c.project_id)
@@ -23613,102 +23685,6 @@ begin;
 -- The gateway calls begin_model_call for each call that its batch did not admit. Holding is native
 -- (pg_devart/src/money/model_call.rs).
 
--- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
--- that used a retry, unless one of its requests was never answered: the provider or the gateway
--- failed, or the call was refused. A request that the provider rejected as invalid does not count,
--- since it may have been built from a response.
-create or replace function devart_private.last_suspect_attempt(p_task_id uuid, p_retry_count int)
-returns int language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(max(failed.attempt), 0) from (
-        select max(c.attempt) as attempt from devart.model_calls c
-        where c.task_id = p_task_id and c.retry_count < p_retry_count
-        group by c.retry_count) failed
-    where not exists (
-        select from devart.model_calls c
-        where c.task_id = p_task_id and c.attempt = failed.attempt
-          and c.outcome not in ('succeeded', 'disconnected') and c.request_digest is not null
-          and coalesce(c.status_code not in (400, 413, 422), true)
-          and not exists (
-              select from devart.model_calls again
-              where again.task_id = p_task_id and again.attempt = c.attempt
-                and again.request_digest = c.request_digest and again.outcome = 'succeeded'
-                and again.created_at > c.created_at))
-$$;
-
--- Whether a task's request that is not a retry can have a response to replay.
-create or replace function devart_private.may_replay(p_call devart.model_calls)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return p_call.attempt > 1 or exists (
-        select from devart.model_calls c where c.task_id = p_call.task_id and c.client_left);
-end
-$$;
-
--- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
--- received, unless the task has ended since, or failed in a way that a response may have caused.
--- It also gets a response of its own attempt that the client did not receive: the client left, or
--- says that it is retrying (p_is_retry) although no such request has failed. Null if there is none.
-drop function if exists devart_private.replay_model_call(devart.model_calls);
-create or replace function devart_private.replay_model_call(
-    p_call devart.model_calls, p_is_retry boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_suspect int := devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count);
-    v_is_unseen boolean := p_is_retry and not exists (
-        select from devart.model_calls c
-        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
-          and c.request_digest = p_call.request_digest
-          and c.outcome not in ('running', 'succeeded')
-          -- The client never saw a failure after which another deployment took over.
-          and not exists (
-              select from devart.model_calls o
-              where o.task_id = c.task_id and o.attempt = c.attempt
-                and o.request_digest = c.request_digest and o.service_id = c.service_id
-                and o.deployment_id <> c.deployment_id and o.created_at > c.created_at
-                and o.outcome in ('running', 'succeeded')));
-    v_original record;
-    v_id uuid;
-begin
-    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response,
-        b.stream
-    into v_original
-    from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
-    where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-      and c.attempt > v_suspect and (c.attempt < p_call.attempt or c.client_left or v_is_unseen)
-      and c.retry_count <= p_call.retry_count
-      and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
-      and not exists (
-          select from devart.model_calls r
-          where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
-      and devart_private.is_same_life(p_call.task_id, c.created_at)
-    order by case when c.attempt < p_call.attempt or c.client_left then c.id end, c.id desc limit 1;
-    if not found then
-        return null;
-    elsif v_original.outcome = 'running' then
-        return '{"verdict": "wait_for_response"}';
-    end if;
-    insert into devart.model_calls as c (
-        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms, project_id, tags
-    ) values (
-        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
-        p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
-        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
-        p_call.project_id, p_call.tags
-    )
-    returning c.id into v_id;
-    return jsonb_build_object(
-        'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_original.response,
-        'stream', case when p_call.streamed then v_original.stream end);
-end
-$$;
-
 -- Whether a refused call would be admitted if the open holds were released.
 create or replace function devart_private.only_holds_refuse(
     p_call devart.model_calls, p_service_id uuid, p_refusal jsonb
@@ -23755,12 +23731,12 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
-        p_call.user_id, p_call.tags
+        p_call.user_id, p_call.tags, p_call.turn
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
@@ -23915,8 +23891,8 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
--- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, and test_of
--- (the model whose test this is; it needs no key and has no fallback).
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
+-- offered, and test_of (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -23978,9 +23954,10 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
+    v_call.turn := nullif(p_options -> 'turn', 'null');
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
-        v_answer := devart_private.replay_model_call(v_call, v_is_retry);
+        v_answer := devart_private.replay_model_call(v_call, v_is_retry, p_options -> 'offered');
         if v_answer is not null then
             return v_answer;
         end if;
@@ -24066,12 +24043,12 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider
+        provider, turn
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider
+        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn
     )
     returning * into v_call;
     return v_answer
@@ -24238,17 +24215,17 @@ begin
     for v_call in
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
-             status_code, error, first_byte_ms, duration_ms) = (
+             status_code, error, first_byte_ms, duration_ms, turn) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
-                r.first_byte_ms, r.duration_ms
+                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn)
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
-                duration_ms int))
+                duration_ms int, reply jsonb))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -24276,8 +24253,9 @@ $$;
 -- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
 -- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
 -- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, tiers and billed_usd. Returns the costs in US dollars, in the
--- order of p_ids. Calling it again changes nothing; a call that was presumed spent is corrected.
+-- retry_after, pin, response_digest, reply, tiers and billed_usd. Returns the costs in US dollars,
+-- in the order of p_ids. Calling it again changes nothing; a call that was presumed spent is
+-- corrected.
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
     p_parts text[], p_responses text[], p_streams text[]
@@ -24631,11 +24609,11 @@ begin
         insert into devart.model_calls (
             id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
             streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider)
+            provider, turn)
         select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
             (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
             (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider
+            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn
         from taken t
     )
     select array(select t.place from taken t) into v_places;
@@ -24677,7 +24655,8 @@ begin
         from rows from (jsonb_to_recordset(p_requests) as (
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
-            choices int, tiers jsonb, tags jsonb, conversation jsonb)) with ordinality r
+            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb
+        )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
         if v_request.is_new then
@@ -24716,9 +24695,10 @@ begin
         v_call.route := v_request.route;
         v_call.streamed := v_request.streamed;
         v_call.request_digest := v_request.digest;
+        v_call.turn := v_request.turn;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
-            v_plan.verdict := devart_private.replay_model_call(v_call, false);
+            v_plan.verdict := devart_private.replay_model_call(v_call, false, v_request.offered);
             if v_plan.verdict ->> 'verdict' = 'replay' then
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;
@@ -24794,6 +24774,367 @@ begin
         end if;
     end loop;
     return v_verdicts;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/391_committed_calls.sql ----
+
+begin;
+-- Committed calls: the model calls that led to an effect, or to a request for approval. The model
+-- does not decide them again (docs/design/replay.md).
+
+create or replace function devart_private.commit_calls(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.replay_attempts (task_id, attempt, committed_at)
+    select t.id, t.attempt, clock_timestamp() from devart.tasks t
+    where t.id = p_task_id and t.status = 'IN_PROGRESS'
+    on conflict (task_id, attempt) do update set committed_at = excluded.committed_at;
+end
+$$;
+
+create or replace function devart_private.commit_calls_of_row()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if tg_table_name = 'approvals' then
+        perform devart_private.commit_calls(new.subject_id);
+    else
+        perform devart_private.commit_calls(new.task_id);
+    end if;
+    return null;
+end
+$$;
+
+-- Starting a step, or asking about it, sets its effect. Finishing it does not.
+create or replace trigger task_steps_commit_calls
+    after insert or update of effect on devart.task_steps
+    for each row when (new.effect = 'once' and new.attempt > 0)
+    execute function devart_private.commit_calls_of_row();
+
+create or replace trigger approvals_commit_calls after insert on devart.approvals
+    for each row when (new.action is not null)
+    execute function devart_private.commit_calls_of_row();
+
+-- Limits this attempt and all earlier ones to identical requests.
+create or replace function devart_private.match_exactly(p_task_id uuid, p_attempt int)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.replay_attempts (task_id, attempt, is_exact)
+    select p_task_id, p_attempt, true where p_attempt > 0
+    on conflict do nothing;
+    update devart_private.replay_attempts a set is_exact = true
+    where a.task_id = p_task_id and not a.is_exact;
+$$;
+
+-- Replays are included: response_id is the call that was paid for. A stream counts from its start,
+-- since clients run its tool calls before it ends.
+create or replace function devart_private.committed_calls(p_task_id uuid)
+returns table (id uuid, response_id uuid, attempt int, created_at timestamptz, is_exact boolean)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select c.id, coalesce(c.replay_of, c.id), c.attempt, c.created_at, a.is_exact
+    from devart.model_calls c cross join lateral (
+        select r.committed_at, r.is_exact from devart_private.replay_attempts r
+        where r.task_id = c.task_id and r.attempt = c.attempt limit 1) a
+    where c.task_id = p_task_id and c.outcome in ('running', 'succeeded')
+      and a.committed_at >= c.created_at
+          + case when c.streamed then 0 else c.duration_ms end * interval '1 millisecond';
+end
+$$;
+
+-- Whether a committed model call came after this tool call or a replay of it, and so may depend on
+-- its outcome.
+create or replace function devart_private.is_committed(p_run devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tool_calls c
+        join devart_private.committed_calls(p_run.task_id) m
+            on m.attempt = c.attempt and m.created_at > c.finished_at
+        where c.task_id = p_run.task_id and c.digest = p_run.digest
+          and p_run.id in (c.id, c.replay_of));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/392_model_replay.sql ----
+
+begin;
+-- Which stored response a task's request gets. model_calls.turn describes a call's place in its
+-- conversation; services/gateway/src/turn/mod.rs defines its members.
+
+-- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
+-- that used a retry, unless one of its requests was never answered: the provider or the gateway
+-- failed, or the call was refused. A request that the provider rejected as invalid does not count,
+-- since it may have been built from a response.
+create or replace function devart_private.last_suspect_attempt(p_task_id uuid, p_retry_count int)
+returns int language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(max(failed.attempt), 0) from (
+        select max(c.attempt) as attempt from devart.model_calls c
+        where c.task_id = p_task_id and c.retry_count < p_retry_count
+        group by c.retry_count) failed
+    where not exists (
+        select from devart.model_calls c
+        where c.task_id = p_task_id and c.attempt = failed.attempt
+          and c.outcome not in ('succeeded', 'disconnected') and c.request_digest is not null
+          and coalesce(c.status_code not in (400, 413, 422), true)
+          and not exists (
+              select from devart.model_calls again
+              where again.task_id = p_task_id and again.attempt = c.attempt
+                and again.request_digest = c.request_digest and again.outcome = 'succeeded'
+                and again.created_at > c.created_at))
+$$;
+
+-- Whether a task's request that is not a retry can have a response to replay.
+create or replace function devart_private.may_replay(p_call devart.model_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 1 or exists (
+        select from devart.model_calls c where c.task_id = p_call.task_id and c.client_left);
+end
+$$;
+
+-- Whether a retry may be for a response that the client did not receive. That is not so if an
+-- identical request of this attempt has failed or was refused.
+create or replace function devart_private.may_have_lost_response(p_call devart.model_calls)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select not exists (
+        select from devart_private.rate_limited_requests r
+        where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+          and r.digest = p_call.request_digest
+    ) and not exists (
+        select from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+          and c.outcome not in ('running', 'succeeded')
+          -- Some refusals are recorded without a digest.
+          and coalesce(c.request_digest = p_call.request_digest, c.created_at > (
+              select max(o.created_at) from devart.model_calls o
+              where o.task_id = p_call.task_id and o.request_digest = p_call.request_digest))
+          -- The client never saw a failure after which another deployment took over.
+          and not exists (
+              select from devart.model_calls o
+              where o.task_id = c.task_id and o.attempt = c.attempt
+                and o.request_digest = c.request_digest and o.service_id = c.service_id
+                and o.deployment_id <> c.deployment_id and o.created_at > c.created_at
+                and o.outcome in ('running', 'succeeded')))
+$$;
+
+-- Whether a call's response is stored or on its way, and this attempt has not replayed it yet.
+create or replace function devart_private.is_replayable(p_call devart.model_calls, p_id uuid)
+returns boolean language plpgsql stable cost 10000
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
+        where c.id = p_id
+          and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
+    ) and not exists (
+        select from devart.model_calls r
+        where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = p_id);
+end
+$$;
+
+-- The n-th identical request of an attempt gets the n-th response that earlier attempts received.
+-- Only committed ones count if the task has ended since, or failed in a way that a response may
+-- have caused. A request also gets a response of its own attempt that the client did not receive.
+create or replace function devart_private.identical_call(
+    p_call devart.model_calls, p_is_retry boolean
+)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_unseen boolean := p_is_retry and devart_private.may_have_lost_response(p_call);
+    v_suspect int := case when p_call.retry_count = 0 then 0
+        else devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count) end;
+begin
+    return (
+        select o.id from (
+            select coalesce(c.replay_of, c.id) as id, c.attempt, c.retry_count, c.created_at
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
+              and (c.attempt < p_call.attempt or c.client_left or v_is_unseen)
+              and coalesce(c.replay_of, c.id) not in (
+                  select r.replay_of from devart.model_calls r
+                  where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replayed)
+            order by case when c.attempt < p_call.attempt or c.client_left
+                then coalesce(c.replay_of, c.id) end, c.id desc
+            offset 0) o
+        where devart_private.is_replayable(p_call, o.id) and (
+            o.attempt > v_suspect and o.retry_count <= p_call.retry_count
+            and devart_private.is_same_life(p_call.task_id, o.created_at)
+            or o.id in (select k.response_id from devart_private.committed_calls(p_call.task_id) k))
+        limit 1);
+end
+$$;
+
+-- Whether this attempt may have gone past a call without making it, by a saved step or from a
+-- checkpoint. A request with that call's user message is then a new one.
+create or replace function devart_private.may_have_skipped(
+    p_call devart.model_calls, p_earlier devart.model_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := coalesce(p_earlier.replay_of, p_earlier.id);
+    v_resumed uuid[] := devart_private.resumed_responses(p_call.task_id, p_call.attempt);
+    -- They enclose the call, or merely ran at the same time.
+    v_saved text[] := array(
+        select s.key from devart.task_steps s
+        where s.task_id = p_call.task_id and s.status = 'DONE' and s.attempt = p_earlier.attempt
+          and s.started_at < p_earlier.created_at and s.finished_at
+              > p_earlier.created_at + p_earlier.duration_ms * interval '1 millisecond');
+begin
+    if p_earlier.turn -> 'calls' <> '[]' then
+        return v_id = any (v_resumed) or exists (
+            select from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.asked_by = v_id and c.nested_in && v_saved
+        ) or coalesce((
+            -- A step that is running again explains the request.
+            select bool_or(s.key = any (v_saved))
+                and not bool_or(s.status = 'RUNNING' and s.tries > 1)
+            from devart_private.plain_steps(p_call.task_id) s), false);
+    end if;
+    -- A text fits any agent, so any sign that the attempt is further along counts.
+    return v_saved <> '{}' or v_resumed <> '{}' or exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt in (p_earlier.attempt, p_call.attempt)
+        group by c.digest, c.occurrence
+        having max(c.attempt) = p_call.attempt and min(c.created_at) > p_earlier.created_at
+            and bool_or(c.effect = 'once')
+    ) or exists (
+        select from devart.approvals a join devart.tasks t on t.id = a.subject_id
+        where t.id = p_call.task_id and a.created_at > p_earlier.created_at
+          and a.consumed_at > t.claimed_at);
+end
+$$;
+
+-- The committed call at the same position of the same conversation. Null if there is any doubt.
+create or replace function devart_private.corresponding_call(
+    p_call devart.model_calls, p_offered jsonb
+)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_candidates devart.model_calls[];
+    v_found devart.model_calls;
+begin
+    if p_call.turn -> 'position' is null or devart_private.setting('replay_matching') = '"exact"'
+    then
+        return null;
+    end if;
+    -- A text in another format is no answer to this request.
+    v_candidates := array(
+        select c from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.route = p_call.route
+          and c.turn -> 'position' = p_call.turn -> 'position'
+          and coalesce(p_call.turn -> 'after' @> (c.turn #> '{after,-1}'), true)
+          and (c.turn -> 'calls' <> '[]'
+               or c.turn -> 'format' is not distinct from p_call.turn -> 'format'));
+    if cardinality(v_candidates) = 0 or exists (
+        select from unnest(v_candidates) c group by c.attempt
+        having count(distinct c.request_digest) > 1 or count(distinct coalesce(c.replay_of, c.id))
+            filter (where c.outcome in ('running', 'succeeded')) > 1
+    ) then
+        return null;
+    end if;
+    select c.* into v_found
+    from unnest(v_candidates) c join devart_private.committed_calls(p_call.task_id) k on k.id = c.id
+    where not k.is_exact order by c.attempt desc limit 1;
+    if not found or not p_offered @> coalesce(v_found.turn -> 'calls', '[]') then
+        return null;
+    elsif not p_call.turn ? 'answers' and devart_private.may_have_skipped(p_call, v_found) then
+        return null;
+    end if;
+    -- The answered response must be in the record. Some servers reuse the ids of tool calls, so
+    -- this attempt must not have received another response with that id.
+    if p_call.turn ? 'answers' and (
+        select bool_and(r.is_same) from (
+            select bool_or(c.attempt = v_found.attempt) or not bool_or(c.attempt = p_call.attempt)
+                or coalesce(c.replay_of, c.id) = any (
+                    devart_private.resumed_responses(p_call.task_id, v_found.attempt)) as is_same
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.turn -> 'ids' ? (p_call.turn ->> 'answers')
+            group by coalesce(c.replay_of, c.id)) r
+    ) is not true then
+        return null;
+    end if;
+    v_found.id := coalesce(v_found.replay_of, v_found.id);
+    return case when devart_private.is_replayable(p_call, v_found.id) then v_found.id end;
+end
+$$;
+
+create or replace function devart_private.request_changes(
+    p_old devart.model_calls, p_new devart.model_calls
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(nullif(regexp_replace(concat_ws(', ',
+        case when p_old.turn -> 'system' <> p_new.turn -> 'system' then 'the system prompt' end,
+        case when p_old.turn -> 'tools' <> p_new.turn -> 'tools' then 'the tools' end,
+        case when p_old.model_asked <> p_new.model_asked then 'the model' end,
+        case when p_old.turn -> 'results' <> p_new.turn -> 'results' then 'a tool result' end
+    ), '(.*),', '\1 and'), ''), 'an earlier message or a parameter');
+end
+$$;
+
+-- Pay once. p_offered: the names of the request's tools. Returns the verdict replay or
+-- wait_for_response, or null if the model must be asked.
+drop function if exists
+    devart_private.replay_model_call(devart.model_calls),
+    devart_private.replay_model_call(devart.model_calls, boolean);
+create or replace function devart_private.replay_model_call(
+    p_call devart.model_calls, p_is_retry boolean, p_offered jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := coalesce(
+        devart_private.identical_call(p_call, p_is_retry),
+        devart_private.corresponding_call(p_call, p_offered));
+    v_original devart.model_calls;
+    v_body devart_private.model_bodies;
+begin
+    select c.* into v_original from devart.model_calls c where c.id = v_id;
+    if not found then
+        return null;
+    end if;
+    select b.* into v_body from devart_private.model_bodies b where b.call_id = v_id;
+    -- Also if it has ended since it was chosen: the next request chooses again.
+    if v_original.outcome <> 'succeeded' or v_body.response is null
+       or v_original.request_digest <> p_call.request_digest
+          and not p_offered @> (v_original.turn -> 'calls') then
+        return '{"verdict": "wait_for_response"}';
+    end if;
+    insert into devart.model_calls as c (
+        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
+        streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
+        duration_ms, project_id, tags, turn, request_changes
+    ) values (
+        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
+        p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
+        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
+        p_call.project_id, p_call.tags,
+        case when v_original.turn ? 'ids' then p_call.turn || jsonb_build_object(
+            'ids', v_original.turn -> 'ids', 'calls', v_original.turn -> 'calls') end,
+        case when v_original.request_digest <> p_call.request_digest
+            then devart_private.request_changes(v_original, p_call) end
+    )
+    returning c.id into v_id;
+    return jsonb_build_object(
+        'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
+        'response', v_body.response, 'stream', case when p_call.streamed then v_body.stream end);
 end
 $$;
 reset role;
@@ -28585,6 +28926,7 @@ create or replace function devart_private.expire_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.withdraw_ended_requests();
     return devart_private.do_rows('expire_these_approvals', array(
         select a.id from devart.approvals a
         where a.status = 'PENDING' and a.expires_at <= now()
@@ -29994,13 +30336,14 @@ begin
 end
 $$;
 
--- Writes the question down, and lets the task wait for the answer.
+-- Creates the request. The task is suspended, unless its agent waits in place (detail.waits_until).
 create or replace function devart_private.ask_for_action(
     p_question devart.approvals, p_lease_token uuid, p_expires_in interval
 )
 returns devart.approvals language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.withdraw_tool_request(p_question.subject_id, null);
     insert into devart.approvals as a (
         subject, subject_id, digest, action, key, summary, cost_usd, preconditions, quorum,
         requested_by, eligible_role, eligible_people, on_expiry, detail, expires_at, trust
@@ -30016,12 +30359,22 @@ begin
     )
     returning a.* into p_question;
     perform devart_private.check_people_asked(p_question);
-    -- The approval ends before the wait does, which is there so that no task waits for ever.
-    perform devart_private.begin_wait(
-        p_question.subject_id, p_lease_token, 'approval', null,
-        p_question.expires_at + interval '1 hour', p_approval_id => p_question.id);
+    if p_question.detail -> 'waits_until' is null then
+        perform devart_private.await_approval(p_question, p_lease_token);
+    end if;
     return p_question;
 end
+$$;
+
+-- Suspends the task. The wait ends after the approval does, so that no task waits forever.
+create or replace function devart_private.await_approval(
+    p_approval devart.approvals, p_lease_token uuid
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.begin_wait(
+        p_approval.subject_id, p_lease_token, 'approval', null,
+        p_approval.expires_at + interval '1 hour', p_approval_id => p_approval.id)
 $$;
 
 create or replace function devart_private.approval_decisions_action()
@@ -30036,7 +30389,9 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.tasks t
-        where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL')
+        where t.id = p_approval.subject_id and (
+            t.status = 'AWAITING_APPROVAL' or p_approval.detail ? 'waits_until'
+            and devart_private.is_same_life(t.id, p_approval.created_at)))
 $$;
 
 -- What the agent is answered.
@@ -30045,6 +30400,10 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.wake_task(
         p_approval.subject_id, devart_private.decision_in_short(p_approval))
+    -- After it waited in place, the task may be waiting for something else.
+    where p_approval.detail -> 'waits_until' is null or exists (
+        select from devart.task_waits w
+        where w.task_id = p_approval.subject_id and w.approval_id = p_approval.id)
 $$;
 
 create or replace function devart_private.approval_granted_action(
@@ -31207,7 +31566,7 @@ begin
     p_call.abandoned := false;
     p_call.created_at := clock_timestamp();
     p_call.finished_at := case when p_outcome <> 'running' then p_call.created_at end;
-    if p_call.replay_of is not null or not devart_private.key_stores_prompts(p_call.key_id)
+    if not devart_private.key_stores_prompts(p_call.key_id)
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;
@@ -31226,9 +31585,10 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     p_call.replay_of := p_original.id;
+    p_call.arguments := case when p_call.digest <> p_original.digest then p_call.arguments end;
     p_call.effect := coalesce(p_original.effect, p_call.effect);
     return devart_private.record_tool_call(p_call, 'replay', p_original.outcome, p_original.error)
-        || jsonb_build_object('result', p_original.result);
+        || jsonb_build_object('result', p_original.result, 'extra', p_original.extra);
 end
 $$;
 
@@ -31247,6 +31607,19 @@ begin
             tries = least(s.tries, 999999999) + 1, started_at = excluded.started_at,
             hold_id = excluded.hold_id, finished_at = excluded.finished_at,
             trust = 'internal', repository = null;
+end
+$$;
+
+-- Gives a call the outcome of another one, and a step of its own, so that no later attempt runs it.
+create or replace function devart_private.reuse_tool_run(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.write_tool_step(p_call, case p_run.outcome
+        when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
+    return devart_private.replay_tool_call(p_call, p_run);
 end
 $$;
 
@@ -31328,9 +31701,11 @@ end
 $$;
 
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
--- any), ask or rejected. A rejection stands even if the call no longer needs approval.
+-- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
+-- needs approval. p_options: as for decide_tool_call.
+drop function if exists devart_private.authorize_tool_call(devart.tool_calls, boolean);
 create or replace function devart_private.authorize_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean
+    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -31338,13 +31713,32 @@ declare
     v_is_needed boolean := p_needs_approval
         or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
     v_request devart.approvals;
+    v_is_first boolean := p_call.attempt = 1 and not devart_private.is_fork(p_call.task_id);
     v_approval devart.approvals;
+    v_decision jsonb;
 begin
-    if not v_is_needed and p_call.attempt = 1 then
+    if not v_is_needed and v_is_first then
         return '{"verdict": "run"}';
     end if;
     v_request := devart_private.tool_approval_request(p_call);
     v_approval := devart_private.answer_to(v_request);
+    if v_approval.id is null and not v_is_first then
+        -- After a manual retry and in a fork, a rejection that the conversation builds on stands.
+        select a.* into v_approval
+        from devart.tool_calls c join devart.approvals a on a.id = c.approval_id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.outcome = 'rejected'
+          and (c.attempt = 0 or devart_private.is_committed(c))
+        limit 1;
+    end if;
+    if not v_is_first and (
+        v_approval.id is null or v_approval.detail ? 'repeats' and v_approval.decision = 'reject'
+    ) and p_call.effect = 'once' then
+        v_decision := devart_private.guard_tool_call(p_call, p_options);
+        if v_decision is not null then
+            return v_decision;
+        end if;
+    end if;
     if v_approval.status <> 'APPROVED' then
         p_call.approval_id := v_approval.id;
         return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
@@ -31383,41 +31777,6 @@ begin
         p_call.tool, v_note));
 end
 $$;
-
--- Suspends the task for the verdict ask or ask_again. The verdict is waiting, or busy while other
--- steps of the attempt run, whose results would be lost.
-create or replace function devart_private.ask_about_tool_call(
-    p_call devart.tool_calls, p_verdict text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_lease_token uuid := (
-        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
-        where t.id = p_call.task_id);
-    v_request devart.approvals;
-begin
-    if devart_private.running_step(p_call.task_id) is not null then
-        return '{"verdict": "busy"}';
-    end if;
-    p_call.id := devart.uuid_v7();
-    p_call.effect := 'once';
-    v_request := devart_private.tool_approval_request(p_call);
-    if p_verdict = 'ask' then
-        p_call.approval_id := (devart_private.ask_for_action(
-            v_request, v_lease_token, make_interval(
-                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
-    else
-        p_call.approval_id :=
-            devart_private.ask_about_step(p_call.task_id, v_lease_token, v_request.key);
-        update devart.approvals a
-        set detail = a.detail || v_request.detail, summary = format(
-            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
-        where a.id = p_call.approval_id;
-    end if;
-    return devart_private.record_tool_call(p_call, 'waiting', 'waiting');
-end
-$$;
 reset role;
 commit;
 
@@ -31444,18 +31803,20 @@ $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
 -- which it may have caused. Nor is the error of a function tool that met a rate limit.
+-- An error that a committed model call has seen is always replayed.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_run.outcome = 'failed' and p_run.retry_count = p_call.retry_count
+    select p_run.outcome = 'failed' and (p_run.retry_count = p_call.retry_count
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
         and not exists (
             select from devart_private.rate_limited_requests r
             where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
               and r.attempt < p_call.attempt
               and r.refused_at between p_run.created_at and p_run.finished_at)
+        or devart_private.is_committed(p_run))
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.
@@ -31468,7 +31829,8 @@ begin
     return p_run.server is not null and p_run.effect = 'pure' and (
         not devart_private.is_same_life(p_call.task_id, p_run.created_at)
         or p_run.retry_count < p_call.retry_count and p_run.attempt
-            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count));
+            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count)
+    ) and not devart_private.is_committed(p_run);
 end
 $$;
 
@@ -31485,22 +31847,38 @@ set search_path = pg_catalog, pg_temp as $$
         end::text
 $$;
 
+-- Records a user's word that a run succeeded.
+create or replace function devart_private.confirm_tool_run(p_id uuid, p_result jsonb)
+returns devart.tool_calls language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tool_calls c
+    set outcome = 'succeeded', error = null, extra = null,
+        result = devart_private.confirmed_result(c.server, p_result)
+    where c.id = p_id returning c.*
+$$;
+
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
 --   ask, ask_again    pass it to ask_about_tool_call
 --   running           call_id is this call, and has not finished
--- Without p_replays, calls of earlier attempts run again unless they needed approval.
+-- p_options: replay (if false, calls of earlier attempts run again unless they needed approval),
+-- resumed (the attempt continues a session) and replayed_steps.
+drop function if exists devart_private.decide_tool_call(devart.tool_calls, boolean, boolean);
 create or replace function devart_private.decide_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean, p_replays boolean
+    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key text := devart_private.tool_step_key(p_call);
+    v_replays boolean := not p_options @> '{"replay": false}';
     v_step devart.task_steps;
     v_run devart.tool_calls;
 begin
+    if p_call.effect = 'once' then
+        perform devart_private.inherit_effects(p_call.task_id);
+    end if;
     select s.* into v_step from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = v_key;
     if found then
@@ -31514,17 +31892,13 @@ begin
         update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
     end if;
     if v_run.id is null or devart_private.is_stale_read(p_call, v_run)
-       or not p_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
+       or not v_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
        and v_run.approval_id is null and not p_needs_approval then
-        return devart_private.authorize_tool_call(p_call, p_needs_approval);
+        return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
     end if;
 
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
-        -- A user confirmed that it happened.
-        update devart.tool_calls c
-        set outcome = 'succeeded', error = null,
-            result = devart_private.confirmed_result(c.server, v_step.result)
-        where c.id = v_run.id returning c.* into v_run;
+        v_run := devart_private.confirm_tool_run(v_run.id, v_step.result);
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
         if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
@@ -31534,7 +31908,7 @@ begin
     elsif 'once' in (v_step.effect, v_run.effect, p_call.effect) then
         return devart_private.authorize_second_run(p_call);
     end if;
-    return devart_private.authorize_tool_call(p_call, p_needs_approval);
+    return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
 end
 $$;
 
@@ -31569,13 +31943,13 @@ commit;
 begin;
 -- Tools that an agent runs itself: the functions behind sdk.tool.
 
--- Errors: 22023 the text is not JSON, or is longer than 1 MiB.
+-- Errors: 22023 the text is not JSON, or is longer than 8 MiB.
 create or replace function devart_private.check_json_text(p_field text, p_text text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if octet_length(p_text) > 1048576 then
-        perform devart_private.refuse_argument(p_field, 'must not be longer than 1 MiB');
+    if octet_length(p_text) > 8 << 20 then
+        perform devart_private.refuse_argument(p_field, 'must not be longer than 8 MiB');
     end if;
     perform p_text::json;
 exception when invalid_text_representation or statement_too_complex then
@@ -31585,18 +31959,28 @@ $$;
 
 -- Decides about a call of a function tool. arguments: the canonical JSON text of an object.
 -- occurrence: the call's number among this attempt's calls with the same tool and arguments.
+-- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
+-- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
+-- replayed_steps: the keys of the steps that this attempt has replayed.
 -- The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
---   waiting   the task awaits approval_id, and its lease has ended
+--   pending   only with wait: approval_id is not decided yet, so call again soon
+--   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 -- Errors: those of begin_step.
+drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
-    occurrence int default 1, effect text default 'idempotent', approval boolean default false
+    occurrence int default 1, effect text default 'idempotent', approval boolean default false,
+    wait int default null, replay boolean default true, nested_in text[] default null,
+    replayed_steps text[] default null
 )
-returns table (verdict text, call_id uuid, result text, error text, approval_id uuid)
+returns table (
+    verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
+    task_occurrence int
+)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -31617,6 +32001,13 @@ begin
         perform devart_private.refuse_argument('effect', 'must be pure, idempotent or once');
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
+    elsif wait not between 0 and 86400 then
+        perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
+    elsif not replay and (approval or effect = 'once') then
+        perform devart_private.refuse_argument(
+            'replay', 'cannot be false for a tool that needs approval or has the effect once');
+    elsif cardinality(nested_in) > 100 then
+        perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
@@ -31624,42 +32015,85 @@ begin
     v_call.tool := tool;
     v_call.arguments := arguments;
     v_call.digest := devart_private.tool_digest(v_call);
-    v_call.occurrence := occurrence;
+    v_call.asked_by := devart_private.asking_response(v_call);
+    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    if cardinality(nested_in) > 0 then
+        v_call.nested_in := array(
+            select case when c.id is null then left(n.key, 200)
+                else devart_private.tool_step_key(c) end
+            from unnest(nested_in) as n (key)
+            left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
+    end if;
     v_call.effect := case when approval then 'once' else effect end;
 
-    v_decision := devart_private.decide_tool_call(v_call, approval, true);
+    v_decision := devart_private.decide_tool_call(v_call, approval, jsonb_build_object(
+        'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
+        perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
+    end if;
     if v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(v_call, v_decision ->> 'verdict');
+        v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
     end if;
-    return query select d.* from jsonb_to_record(v_decision)
-        as d (verdict text, call_id uuid, result text, error text, approval_id uuid);
+    return query select d.*, v_call.occurrence from jsonb_to_record(v_decision)
+        as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
+end
+$$;
+
+-- Locks the task, and returns a call of its current attempt. Errors: those of lock_lease, P0002.
+create or replace function devart_private.own_tool_call(
+    p_task_id uuid, p_lease_token uuid, p_id uuid
+)
+returns devart.tool_calls language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_attempt int := devart_private.lock_lease(p_task_id, p_lease_token);
+    v_call devart.tool_calls;
+begin
+    select c.* into v_call from devart.tool_calls c
+    where c.id = p_id and c.task_id = p_task_id and c.attempt = v_attempt and c.server is null;
+    if not found then
+        perform devart_private.refuse_argument(
+            'call_id', format('This attempt has no tool call with the id %s.', p_id), 'P0002');
+    end if;
+    return v_call;
+end
+$$;
+
+-- Lets the task be suspended while this call runs, for a wait inside the tool.
+-- Errors: those of finish_tool_call.
+create or replace function devart.yield_tool_call(task_id uuid, lease_token uuid, call_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.own_tool_call(task_id, lease_token, call_id);
+    update devart.tool_calls c set yielded = true where c.id = call_id;
+    -- The next attempt must make the same call, or it would begin its wait again.
+    perform devart_private.commit_calls(task_id);
 end
 $$;
 
 -- Saves the outcome of a call that begin_tool_call let run: its result as JSON text, or its error.
+-- extra: JSON text that a replay returns beside them.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
+drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text);
 create or replace function devart.finish_tool_call(
-    task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null
+    task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
+    extra text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_attempt int := devart_private.lock_lease(task_id, lease_token);
-    v_call devart.tool_calls;
+    v_call devart.tool_calls := devart_private.own_tool_call(task_id, lease_token, call_id);
 begin
     perform devart_private.check_json_text('result', result);
-    select c.* into v_call from devart.tool_calls c
-    where c.id = call_id and c.task_id = task_id and c.attempt = v_attempt and c.server is null;
-    if not found then
-        perform devart_private.refuse_argument(
-            'call_id', format('This attempt has no tool call with the id %s.', call_id), 'P0002');
-    elsif v_call.outcome <> 'running' then
+    perform devart_private.check_json_text('extra', extra);
+    if v_call.outcome <> 'running' then
         return;
     elsif error is null then
         perform devart.complete_step(task_id, lease_token, devart_private.tool_step_key(v_call));
@@ -31668,7 +32102,7 @@ begin
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
-        error = left(error, 10000), finished_at = clock_timestamp()
+        error = left(error, 10000), extra = extra, finished_at = clock_timestamp()
     where c.id = call_id;
 end
 $$;
@@ -31706,16 +32140,11 @@ create or replace function devart_private.repeat_tool_call(
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_first devart.tool_calls;
 begin
     if p_previous.outcome = 'running' then
         return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
     elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
-        v_first := devart_private.last_tool_run(p_previous);
-        perform devart_private.write_tool_step(p_call, case v_first.outcome
-            when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
-        return devart_private.replay_tool_call(p_call, v_first);
+        return devart_private.reuse_tool_run(p_call, devart_private.last_tool_run(p_previous));
     end if;
     return null;
 end
@@ -31805,7 +32234,7 @@ begin
     v_call.agent_id := v_caller.agent_id;
     v_call.server := p_server;
     v_call.tool := left(p_tool, 128);
-    v_call.arguments := case when octet_length(p_arguments) <= 1048576 then p_arguments end;
+    v_call.arguments := case when octet_length(p_arguments) <= 8 << 20 then p_arguments end;
     v_call.effect := case v_tool.action when 'allow' then v_tool.effect else 'once' end;
     v_call.untrusted := v_tool.untrusted;
     v_problem := case
@@ -31814,7 +32243,7 @@ begin
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
             then 'it needs approval, and only a task can wait for that. Use a task''s token.'
-        when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+        when v_call.arguments is null then 'its arguments are larger than 8 MiB.' end;
     v_problem := coalesce(
         devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
         v_caller.refusal || '.', v_problem,
@@ -31835,15 +32264,20 @@ begin
     if p_task_id is not null then
         v_call.digest := devart_private.tool_digest(v_call);
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
+        v_call.asked_by := devart_private.asking_response(v_call);
         v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        if v_previous.id is null and not p_state @> '{"resumed": true}' then
+            v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+        end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
-            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', v_tool.replay));
+            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
+                'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
     end if;
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(
             'select devart_private.ask_about_tool_call(
-                 jsonb_populate_record(null::devart.tool_calls, $1), $1 ->> ''verdict'')',
+                 jsonb_populate_record(null::devart.tool_calls, $1), $1, null)',
             to_jsonb(v_call) || v_decision);
     elsif v_decision ->> 'verdict' <> 'run' then
         return v_decision;
@@ -31933,108 +32367,6 @@ begin
         perform devart_private.end_tool_step(v_call);
     end loop;
 end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/458_replay_misses.sql ----
-
-begin;
--- Why an attempt paid again for model calls that an earlier attempt had made. Computed from the
--- stored requests when devart.why is called, so it adds nothing to a call.
-
--- The tool whose result differs between two versions of a message, in the format of any route. Null
--- if the message has no tool result.
-create or replace function devart_private.changed_tool(p_old jsonb, p_new jsonb, p_messages jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(c ->> 'name', c #>> '{function,name}')
-    from jsonb_path_query(p_messages, 'strict $.** ? (@.id == $id || @.call_id == $id)',
-        jsonb_build_object('id', coalesce(p_new ->> 'tool_call_id', p_new ->> 'call_id', (
-            select b ->> 'tool_use_id' from jsonb_path_query(p_new, '$.content[*]') b
-            where not p_old -> 'content' @> jsonb_build_array(b) limit 1), ''))) c
-    where coalesce(c ->> 'name', c #>> '{function,name}') is not null
-    limit 1
-$$;
-
--- Where the requests of two calls first differ. Null if the new one continues the conversation.
-create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
-returns text language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_old jsonb;
-    v_new jsonb;
-    v_list text;
-    v_index int;
-    v_name text;
-begin
-    v_old := (select b.request::jsonb from devart.model_call_bodies(p_old_id) b);
-    v_new := (select b.request::jsonb from devart.model_call_bodies(p_new_id) b);
-    v_list := case when v_new ? 'messages' then 'messages' else 'input' end;
-    if v_old is null or v_new is null then
-        return 'the request changed.';
-    elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
-        select min(m.n) - 1 into v_index
-        from rows from (
-            pg_catalog.jsonb_array_elements(v_old -> v_list),
-            pg_catalog.jsonb_array_elements(v_new -> v_list)
-        ) with ordinality as m (earlier, later, n)
-        where m.earlier is distinct from m.later;
-    end if;
-    if v_index is null then
-        select left(min(k), 100) into v_name from jsonb_object_keys(v_old || v_new) k
-        where v_old -> k is distinct from v_new -> k
-          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key');
-        return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
-    elsif v_old -> v_list -> v_index is null then
-        return null;
-    end if;
-    v_name := devart_private.changed_tool(
-        v_old -> v_list -> v_index, v_new -> v_list -> v_index, v_new -> v_list);
-    if v_name is null then
-        return format(
-            'message %s changed. Compute values that vary, such as the time, in a step.',
-            v_index + 1);
-    end if;
-    return format('the result of %s changed.', left(v_name, 128)) || case when exists (
-        select from devart.model_calls m join devart.tool_calls c on c.task_id = m.task_id
-        where m.id = p_new_id and c.tool = v_name) then '' else ' Wrap it with sdk.tool.' end;
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some JSON that providers accept.
-    return 'the request changed.';
-end
-$$;
-
--- An array of attempt, call_id and explanation, for the last five attempts that paid again. Null if
--- there are none.
-create or replace function devart_private.replay_misses(p_task_id uuid)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    with answered as (
-        select c.id, c.attempt, c.replayed, c.request_digest,
-            coalesce(c.replay_of, c.id) as paid_id,
-            row_number() over (partition by c.attempt order by c.created_at) as n
-        from devart.model_calls c where c.task_id = p_task_id and c.outcome = 'succeeded'
-    ), misses as (
-        select distinct on (a.attempt) a.attempt, a.id, a.n, a.request_digest, e.paid_id
-        from answered a join answered e on e.n = a.n and e.attempt < a.attempt
-        where not a.replayed and not exists (
-            select from answered r where r.attempt = a.attempt and r.paid_id = e.paid_id)
-        order by a.attempt desc, a.n, e.attempt desc limit 5
-    ), explained as materialized (
-        select m.attempt, m.id, m.n, case
-            when m.request_digest <> o.request_digest
-                then devart_private.first_difference(o.id, m.id)
-            when not exists (select from devart_private.model_bodies b where b.call_id = o.id)
-                then 'the earlier response is not stored.'
-            else 'responses are not replayed after a reported failure or a manual retry.'
-            end as cause
-        from misses m join devart.model_calls o on o.id = m.paid_id
-    )
-    select jsonb_agg(jsonb_build_object('attempt', x.attempt, 'call_id', x.id, 'explanation',
-        format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
-        order by x.attempt)
-    from explained x where x.cause is not null
 $$;
 reset role;
 commit;
@@ -32726,6 +33058,963 @@ begin
         (p.call).task_id, (p.call).attempt, (p.call).request_digest)
     from unnest(p_plans) p where p.limit_ids <> '{}';
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/470_resumed_calls.sql ----
+
+begin;
+-- Tool calls that an attempt does not make again, because it continues from a checkpoint or has
+-- replayed the step around them. They count as replayed.
+
+-- How often a response calls the tool. Clients add prefixes to the names of a server's tools.
+create or replace function devart_private.times_called(p_turn jsonb, p_server text, p_tool text)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select count(*) from jsonb_array_elements_text(p_turn -> 'calls') as c (name)
+        where c.name = p_tool
+           or p_server is not null and right(c.name, length(p_tool) + 1) = '_' || p_tool);
+end
+$$;
+
+-- The response that most likely asked for this call: the latest one whose tool calls have not been
+-- answered. Neither frameworks nor MCP pass on the id that the model gave the call.
+create or replace function devart_private.asking_response(p_call devart.tool_calls)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+    v_attempt int;
+    v_answered text[] := '{}';
+    v_other uuid;
+begin
+    for v_row in
+        select coalesce(c.replay_of, c.id) as id, c.attempt, c.turn,
+            c.streamed and c.outcome = 'running' as is_streaming
+        from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt > 0 order by c.id desc limit 50
+    loop
+        exit when v_row.attempt <> v_attempt;
+        v_attempt := v_row.attempt;
+        if v_row.is_streaming
+           or v_row.turn -> 'calls' <> '[]' and not v_row.turn -> 'ids' ?| v_answered then
+            if devart_private.times_called(v_row.turn, p_call.server, p_call.tool) > 0 then
+                return v_row.id;
+            elsif v_attempt = p_call.attempt then
+                -- The model may know the tool by another name.
+                v_other := coalesce(v_other, v_row.id);
+            end if;
+        end if;
+        v_answered := v_answered || (v_row.turn ->> 'answers');
+    end loop;
+    return v_other;
+end
+$$;
+
+-- The responses of earlier attempts that this attempt's conversations already contain.
+create or replace function devart_private.resumed_responses(p_task_id uuid, p_attempt int)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+    v_wanted text[] := '{}';
+    v_resumed uuid[] := '{}';
+begin
+    for v_row in
+        select coalesce(c.replay_of, c.id) as id, c.attempt, c.turn from devart.model_calls c
+        where c.task_id = p_task_id and c.attempt <= p_attempt
+          and c.outcome in ('running', 'succeeded')
+        order by c.created_at desc
+    loop
+        if v_row.turn -> 'ids' ?| v_wanted then
+            v_wanted := array(select w from unnest(v_wanted) w where not v_row.turn -> 'ids' ? w);
+            if v_row.attempt < p_attempt then
+                v_resumed := v_resumed || v_row.id;
+            end if;
+        elsif v_row.attempt < p_attempt then
+            continue;
+        end if;
+        v_wanted := v_wanted || (v_row.turn ->> 'continues');
+    end loop;
+    return v_resumed;
+end
+$$;
+
+-- The keys of the steps and tool calls that this attempt has replayed.
+create or replace function devart_private.replayed_keys(p_call devart.tool_calls, p_steps text[])
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_steps || array(
+        select devart_private.tool_step_key(c) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.replay_of is not null)
+$$;
+
+-- The numbers of identical earlier calls that this attempt has skipped.
+create or replace function devart_private.skipped_occurrences(
+    p_call devart.tool_calls, p_replayed_steps text[]
+)
+returns int[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array(
+        select distinct c.occurrence from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
+          and c.outcome in ('succeeded', 'failed', 'rejected')
+          and not exists (
+              select from devart.tool_calls o
+              where o.task_id = c.task_id and o.digest = c.digest and o.occurrence = c.occurrence
+                and o.attempt = p_call.attempt)
+          and (c.nested_in is not null
+               and c.nested_in && (select devart_private.replayed_keys(p_call, p_replayed_steps))
+               or c.created_at < (
+                   select m.created_at from devart.model_calls m where m.id = p_call.asked_by)
+               and c.asked_by = any ((
+                   select devart_private.resumed_responses(p_call.task_id, p_call.attempt)
+               )::uuid[])));
+end
+$$;
+
+-- The number of a call within its task, given its number within this attempt.
+create or replace function devart_private.occurrence_in_task(
+    p_call devart.tool_calls, p_number int, p_replayed_steps text[]
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_occurrence int;
+begin
+    if not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
+    ) then
+        return p_number;
+    end if;
+    -- The attempt has begun with the tool calls of a response, which came from a checkpoint unless
+    -- a step has saved it.
+    select distinct c.occurrence into v_occurrence
+    from devart.tool_calls c join devart.model_calls m on m.id = c.asked_by
+    where c.task_id = p_call.task_id and c.digest = p_call.digest and c.asked_by = p_call.asked_by
+      and not exists (
+          select from devart.model_calls o
+          where o.task_id = p_call.task_id and o.attempt = p_call.attempt)
+      and not exists (
+          select from devart.tool_calls o
+          where o.task_id = p_call.task_id and o.digest = p_call.digest and o.asked_by is null)
+      and not exists (
+          select from devart.task_steps s
+          where s.task_id = p_call.task_id and s.status = 'DONE'
+            and m.created_at between s.started_at and s.finished_at)
+    order by c.occurrence offset p_number - 1 limit 1;
+    if found then
+        return v_occurrence;
+    end if;
+    for v_occurrence in
+        select s from unnest(devart_private.skipped_occurrences(p_call, p_replayed_steps)) s
+        order by s
+    loop
+        exit when v_occurrence > p_number;
+        p_number := p_number + 1;
+    end loop;
+    return p_number;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/471_repeated_effects.sql ----
+
+begin;
+-- The guard: a `once` call that may repeat an earlier one with other arguments needs a user.
+
+-- The responses that may have reached an attempt, and how often each calls this tool.
+create or replace function devart_private.responses_of(p_call devart.tool_calls, p_attempt int)
+returns table (id uuid, calls int) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select distinct coalesce(c.replay_of, c.id),
+        devart_private.times_called(c.turn, p_call.server, p_call.tool)
+    from devart.model_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_attempt and c.route <> 'embeddings'
+      and c.outcome not in ('refused', 'provider_error')
+$$;
+
+-- How many calls of this tool the attempt's responses ask for, besides this call and those that the
+-- attempt has made. Null if no response names the tool.
+create or replace function devart_private.calls_to_come(p_call devart.tool_calls)
+returns bigint language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(sum(r.calls), 0) - 1 - (
+        select count(distinct (c.digest, c.occurrence)) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
+          and c.server is not distinct from p_call.server and c.asked_by is not null
+          and (c.digest, c.occurrence) <> (p_call.digest, p_call.occurrence))
+    from devart_private.responses_of(p_call, p_call.attempt) r
+$$;
+
+-- The `once` runs of this tool that earlier attempts made, and this attempt has not replayed.
+-- p_options: as for decide_tool_call.
+create or replace function devart_private.unreplayed_runs(p_call devart.tool_calls, p_options jsonb)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array(
+        with calls as materialized (
+            select c.id, c.replay_of, c.digest, c.occurrence, c.attempt, c.effect, c.outcome,
+                c.asked_by, c.nested_in, c.approval_id, c.created_at
+            from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.tool = p_call.tool
+              and c.server is not distinct from p_call.server
+              and c.outcome not in ('waiting', 'refused')
+        ), seen as (
+            select c.* from calls c
+            where c.attempt = p_call.attempt or c.outcome in ('succeeded', 'failed') and (
+                p_options @> '{"resumed": true}'
+                or c.nested_in is not null and c.nested_in && (
+                    select devart_private.replayed_keys(p_call, array(
+                        select jsonb_array_elements_text(p_options -> 'replayed_steps'))))
+                or c.asked_by = any ((
+                    select devart_private.resumed_responses(p_call.task_id, p_call.attempt)
+                )::uuid[]))
+        )
+        select r.id from (
+            select distinct on (c.digest, c.occurrence) c.* from calls c
+            where c.replay_of is null and c.outcome <> 'rejected'
+            order by c.digest, c.occurrence, c.created_at desc) r
+        where r.effect = 'once'
+          and (r.approval_id is not null or not p_options @> '{"replay": false}')
+          and (r.digest, r.occurrence) not in (select s.digest, s.occurrence from seen s)
+          and r.id not in (select coalesce(s.replay_of, s.id) from seen s));
+end
+$$;
+
+-- The runs that this call may repeat, oldest first. Either the model has been asked anew since the
+-- run, or the response that asked for the run now leads to other arguments.
+create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_runs uuid[] := devart_private.unreplayed_runs(p_call, p_options);
+    v_to_come bigint;
+begin
+    if v_runs = '{}' then
+        return v_runs;
+    end if;
+    v_to_come := devart_private.calls_to_come(p_call);
+    return array(
+        with received as materialized (
+            select r.* from devart_private.responses_of(p_call, p_call.attempt) r
+        ), runs as materialized (
+            select c.id, c.attempt, c.created_at,
+                c.asked_by in (select r.id from received r) as is_asked_again
+            from devart.tool_calls c where c.id = any (v_runs)
+        ), diverged as materialized (
+            select a.attempt from (select distinct r.attempt from runs r) a
+            where exists (
+                select r.id from received r
+                where r.calls > 0 or coalesce(v_to_come, -1) < 0
+                except
+                select e.id from devart_private.responses_of(p_call, a.attempt) e)
+        )
+        select r.id from runs r
+        where r.attempt in (select d.attempt from diverged d)
+           or r.is_asked_again and v_to_come < (select count(*) from runs o where o.is_asked_again)
+        order by r.created_at);
+end
+$$;
+
+-- A user's decision about a run: approve (later calls run too), reject (they get its result), or
+-- none. An approval ends when the run is replayed, since it is then part of the conversation again.
+create or replace function devart_private.decision_about_run(p_task_id uuid, p_run_id uuid)
+returns table (approval_id uuid, decision text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.id, a.decision from devart.approvals a
+    where a.subject_id = p_task_id and a.detail -> 'repeats' ? p_run_id::text
+      and (a.decision = 'reject' or a.decision = 'approve' and not exists (
+          select from devart.tool_calls c
+          where c.task_id = p_task_id and c.replay_of = p_run_id and c.created_at > a.decided_at))
+    order by a.id desc limit 1
+$$;
+
+-- How many arguments two calls have in common.
+create or replace function devart_private.equal_arguments(p_one text, p_other text)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select count(*) from jsonb_each(p_one::jsonb) a
+        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
+exception when data_exception or program_limit_exceeded then
+    -- jsonb refuses some valid JSON.
+    return 0;
+end
+$$;
+
+-- Null if the call repeats nothing. Otherwise the verdict is ask (with repeats, the runs to decide
+-- about), replay or running.
+create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_undecided uuid[];
+    v_reused uuid[];
+    v_run devart.tool_calls;
+begin
+    select array_agg(r.id order by r.n) filter (where d.decision is null),
+        array_agg(r.id) filter (where d.decision = 'reject')
+    into v_undecided, v_reused
+    from unnest(devart_private.repeated_runs(p_call, p_options)) with ordinality as r (id, n)
+    left join lateral devart_private.decision_about_run(p_call.task_id, r.id) d on true;
+    select c.* into v_run from devart.tool_calls c where c.id = any (v_undecided || v_reused)
+    order by devart_private.equal_arguments(c.arguments, p_call.arguments) desc, c.created_at
+    limit 1;
+    if not found then
+        return null;
+    elsif v_run.id = any (v_undecided) then
+        return jsonb_build_object('verdict', 'ask', 'repeats', v_undecided);
+    elsif v_run.outcome = 'running' and v_run.server is not null then
+        return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
+    elsif v_run.outcome in ('running', 'unknown') then
+        v_run := devart_private.confirm_tool_run(v_run.id, null);
+    end if;
+    select d.approval_id into p_call.approval_id
+    from devart_private.decision_about_run(p_call.task_id, v_run.id) d;
+    return devart_private.reuse_tool_run(p_call, v_run);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/472_tool_requests.sql ----
+
+begin;
+-- Asking a user about a tool call: waiting in place, suspending the task, or failing a task whose
+-- approvals make no progress.
+
+-- How many decisions in a row were about calls that the next attempt did not make again. A call of
+-- the same response that has not arrived yet does not count. Without model calls that cannot be
+-- told, so those count only if the client can wait in place, which gives them time to arrive.
+create or replace function devart_private.unused_approvals(
+    p_call devart.tool_calls, p_can_wait boolean
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        with decided as (
+            select w.created_at, w.asked_by, w.tool, w.attempt,
+                a.consumed_at is not null or exists (
+                    select from devart.tool_calls c
+                    where c.task_id = w.task_id and c.digest = w.digest
+                      and c.occurrence = w.occurrence and c.created_at > w.created_at
+                ) or (w.digest, w.occurrence) = (p_call.digest, p_call.occurrence) as is_used
+            from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
+            where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
+              and a.decision is not null
+              and not (a.detail ? 'repeats' and a.decision in ('approve', 'reject'))
+              and devart_private.is_same_life(w.task_id, a.created_at)
+        ), unused as (
+            select d.* from decided d
+            where d.attempt < p_call.attempt
+              and d.created_at > all (select u.created_at from decided u where u.is_used)
+        ), calls as (
+            select coalesce(c.replay_of, c.id) as id, c.replayed, c.turn, c.created_at
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+              and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
+        )
+        select count(*) from unused u
+        where case when exists (select from calls c where c.id = u.asked_by)
+            then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
+                select count(*) from unused o
+                where o.tool = u.tool and o.asked_by in (select c.id from calls c))
+            else exists (select from calls c where not c.replayed)
+                or p_can_wait and u.asked_by is null and u.tool = p_call.tool end);
+end
+$$;
+
+create or replace function devart_private.fail_without_progress(
+    p_call devart.tool_calls, p_lease_token uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_error text := format(
+        'Two approvals went unused, because each attempt calls %s with other arguments. %s',
+        devart_private.tool_name(p_call),
+        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
+            'Generate values that vary inside the tool, and start every attempt with the same '
+            'conversation.'));
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        v_error);
+end
+$$;
+
+-- The request for a call, with what the same tool has already done in this task.
+create or replace function devart_private.described_tool_request(
+    p_call devart.tool_calls, p_repeats jsonb
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals := devart_private.tool_approval_request(p_call);
+    v_runs uuid[] := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
+          and c.server is not distinct from p_call.server
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by c.created_at);
+    v_times text := case cardinality(v_runs)
+        when 1 then 'once' else cardinality(v_runs) || ' times' end;
+begin
+    if v_runs = '{}' then
+        return v_request;
+    end if;
+    v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
+        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_repeats));
+    v_request.summary := case when p_repeats is null
+        then format('%s, which was already called %s in this task', v_request.summary, v_times)
+        else format(
+            'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
+            'the earlier result.', v_request.detail ->> 'tool') end;
+    return v_request;
+end
+$$;
+
+-- Withdraws the request for which an attempt of this task waited in place. With p_key, only if it
+-- is about that call.
+create or replace function devart_private.withdraw_tool_request(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and a.key = coalesce(p_key, a.key);
+end
+$$;
+
+-- Withdraws the requests of tasks that ended while they waited in place.
+create or replace function devart_private.withdraw_ended_requests()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.id = any (array(
+        select p.id from devart.approvals p
+        where p.status = 'PENDING' and p.detail ? 'waits_until'
+          and not devart_private.approval_is_current_action(p)
+        limit 1000 for update skip locked));
+end
+$$;
+
+-- Until when a call waits in place, or null. The attempt keeps a fifth of its timeout for its work.
+create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
+returns timestamptz language sql
+set search_path = pg_catalog, pg_temp as $$
+    select w.until from least(
+        clock_timestamp() + make_interval(secs => p_seconds),
+        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
+    where p_seconds > 0 and w.until > clock_timestamp()
+$$;
+
+-- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
+-- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
+-- or busy while other steps of the attempt run, whose results would be lost.
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
+create or replace function devart_private.ask_about_tool_call(
+    p_call devart.tool_calls, p_decision jsonb, p_wait int
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
+    v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
+    v_key text := devart_private.tool_step_key(p_call);
+    v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
+    v_request devart.approvals;
+    v_unused int := 0;
+    v_until timestamptz;
+begin
+    -- A task has one pending request at a time: this call's, or that of a parallel call.
+    select a.* into v_request from devart.approvals a
+    where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (a.key = v_key or (a.detail -> 'attempt')::int = p_call.attempt)
+      and devart_private.is_same_life(p_call.task_id, a.created_at);
+    if found then
+        v_until := v_request.detail ->> 'waits_until';
+        if v_until > clock_timestamp() and p_wait is not null then
+            update devart.approvals a
+            set detail = a.detail || jsonb_build_object('attempt', p_call.attempt)
+            where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_call.attempt;
+            return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
+        elsif v_is_busy then
+            return '{"verdict": "busy"}';
+        end if;
+        perform devart_private.await_approval(v_request, v_lease_token);
+        return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+    end if;
+
+    if p_decision ->> 'verdict' = 'ask' then
+        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
+        v_until := devart_private.in_place_until(v_task, case
+            when v_unused = 0 then p_wait
+            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
+    end if;
+    if v_until is null and v_is_busy then
+        return '{"verdict": "busy"}';
+    elsif v_unused > 1 then
+        return devart_private.fail_without_progress(p_call, v_lease_token);
+    end if;
+    p_call.id := devart.uuid_v7();
+    p_call.effect := 'once';
+    v_request := devart_private.described_tool_request(p_call, p_decision -> 'repeats');
+    if p_decision ->> 'verdict' = 'ask_again' then
+        p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
+        update devart.approvals a
+        set detail = a.detail || v_request.detail, summary = format(
+            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
+        where a.id = p_call.approval_id;
+    else
+        if v_until is not null then
+            v_request.detail := v_request.detail
+                || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
+        end if;
+        p_call.approval_id := (devart_private.ask_for_action(
+            v_request, v_lease_token, make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+    end if;
+    return devart_private.record_tool_call(
+        p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/473_task_records.sql ----
+
+begin;
+-- A task's record: its numbered model calls, and its export.
+
+-- A replay has the number of its original.
+create or replace function devart.call_numbers(task_id uuid)
+returns table (call_id uuid, number int) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select n.id, (dense_rank() over (order by n.first_at, n.response_id))::int from (
+        select c.id, coalesce(c.replay_of, c.id) as response_id,
+            min(c.created_at) over (partition by coalesce(c.replay_of, c.id)) as first_at
+        from devart.model_calls c
+        where c.task_id = call_numbers.task_id and c.attempt > 0 and c.outcome = 'succeeded') n
+$$;
+
+-- The model calls that lead to an attempt, each as it was last received: those of the attempt
+-- itself, and those that it had from a checkpoint or from a saved step. p_with_steps: whether the
+-- latter are included.
+create or replace function devart_private.calls_leading_to(
+    p_task_id uuid, p_attempt int, p_with_steps boolean
+)
+returns table (number int, call devart.model_calls) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select distinct on (n.number) n.number, c
+    from devart.call_numbers(p_task_id) n join devart.model_calls c on c.id = n.call_id
+    where c.attempt = p_attempt or c.attempt < p_attempt and (
+        coalesce(c.replay_of, c.id) = any ((
+            select devart_private.resumed_responses(p_task_id, p_attempt))::uuid[])
+        or p_with_steps and exists (
+            select from devart.task_steps s
+            where s.task_id = p_task_id and s.status = 'DONE' and s.attempt = c.attempt
+              and c.created_at between s.started_at and s.finished_at))
+    order by n.number, c.created_at desc
+$$;
+
+-- The last outcome of each tool call before a time, with the texts of the run that produced it.
+create or replace function devart_private.tool_outcomes(p_task_id uuid, p_before timestamptz)
+returns setof devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    for v_call in
+        select distinct on (c.digest, c.occurrence) c.* from devart.tool_calls c
+        where c.task_id = p_task_id and c.created_at < p_before
+          and c.outcome not in ('waiting', 'refused')
+        order by c.digest, c.occurrence, c.created_at desc
+    loop
+        if v_call.replay_of is not null then
+            select o.result, o.extra into v_call.result, v_call.extra
+            from devart.tool_calls o where o.id = v_call.replay_of;
+            select o.arguments into v_call.arguments from devart.tool_calls o
+            where o.task_id = p_task_id and o.digest = v_call.digest and o.arguments is not null
+            limit 1;
+        elsif v_call.outcome = 'running' then
+            v_call.outcome := 'unknown';
+        end if;
+        return next v_call;
+    end loop;
+end
+$$;
+
+-- The steps and waits of a task that are not tool calls.
+create or replace function devart_private.plain_steps(p_task_id uuid)
+returns setof devart.task_steps language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select s.* from devart.task_steps s
+    where s.task_id = p_task_id and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
+$$;
+
+-- Errors: P0002 no such task, 42501.
+create or replace function devart_private.task_with_prompts(p_task_id uuid)
+returns devart.tasks language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := devart_private.visible_task(p_task_id);
+begin
+    if not devart.reads_prompts() then
+        perform devart_private.refuse_argument(
+            'prompt_role', 'Your role may not read prompts in this project.', '42501');
+    end if;
+    return v_task;
+end
+$$;
+
+-- Errors: 55000.
+create or replace function devart_private.require_bodies(p_call devart.model_calls, p_number int)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not exists (
+        select from devart_private.model_bodies b
+        where b.call_id = coalesce(p_call.replay_of, p_call.id) and b.response is not null
+    ) then
+        perform devart_private.refuse_argument('task_id', format(
+            'The prompt and response of call %s are not stored. They have expired (the setting '
+            'retention_days_model_bodies) or were deleted, or record_model_bodies was off.',
+            p_number), '55000');
+    end if;
+end
+$$;
+
+-- Errors: P0002 no such task, 55000 its prompts are not stored or too large, 42501.
+create or replace function devart.export_task(task_id uuid)
+returns json language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := devart_private.task_with_prompts(export_task.task_id);
+    v_row record;
+    v_json json;
+    v_calls json[] := '{}';
+    v_bytes bigint := 0;
+begin
+    for v_row in
+        select l.* from devart_private.calls_leading_to(v_task.id, (
+            select max(c.attempt) from devart.model_calls c
+            where c.task_id = v_task.id and c.outcome = 'succeeded'), true) l
+    loop
+        perform devart_private.require_bodies(v_row.call, v_row.number);
+        select json_build_object(
+            'number', v_row.number, 'attempt', c.attempt, 'route', c.route, 'streamed', c.streamed,
+            'request', b.request, 'response', b.response, 'stream', s.stream)
+        into v_json
+        from (select (v_row.call).*) c cross join lateral devart.model_call_bodies(c.id) b
+        join devart_private.model_bodies s on s.call_id = coalesce(c.replay_of, c.id);
+        v_calls := v_calls || v_json;
+        v_bytes := v_bytes + octet_length(v_json::text);
+        exit when v_bytes > 128 << 20;
+    end loop;
+    if v_bytes + (
+        select coalesce(sum(octet_length(t.text)), 0) from devart.tool_calls c
+        cross join lateral (values (c.arguments), (c.result), (c.extra)) as t (text)
+        where c.task_id = v_task.id) > 128 << 20 then
+        perform devart_private.refuse_argument(
+            'task_id', 'The record is larger than 128 MiB. Fork the task instead.', '55000');
+    end if;
+    return json_build_object(
+        'format', 'devart-task-record', 'version', 1,
+        'task', json_build_object(
+            'id', v_task.id, 'title', v_task.title, 'description', v_task.description,
+            'payload', v_task.payload, 'status', v_task.status, 'result', v_task.result,
+            'required_capabilities', v_task.required_capabilities),
+        'model_calls', v_calls,
+        'tool_calls', array(
+            select json_build_object(
+                'server', c.server, 'tool', c.tool, 'arguments', c.arguments,
+                'occurrence', c.occurrence, 'effect', c.effect, 'outcome', c.outcome,
+                'result', c.result, 'error', c.error, 'extra', c.extra)
+            from devart_private.tool_outcomes(v_task.id, 'infinity') c
+            where c.attempt > 0 order by c.created_at),
+        'steps', array(
+            select json_build_object(
+                'key', s.key, 'effect', s.effect, 'result', coalesce(s.result_json, case
+                    when s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$'
+                    then s.result || devart_private.children_in_short(s.task_id)
+                    else s.result end::json))
+            from devart_private.plain_steps(v_task.id) s
+            where s.status = 'DONE' order by s.started_at),
+        'approvals', array(
+            select json_build_object(
+                'subject', a.subject, 'key', a.key, 'action', coalesce(
+                    to_json(devart_private.as_text(a.action)),
+                    json_build_object('base64', replace(encode(a.action, 'base64'), e'\n', ''))),
+                'decision', a.decision, 'note', a.note)
+            from devart.approvals a
+            where a.subject_id = v_task.id and a.action is not null and a.decision is not null
+              and a.detail -> 'tool' is null
+            order by a.id));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/474_task_forks.sql ----
+
+begin;
+-- Forks of tasks. A fork inherits a part of the original's record as its attempt 0, and replays it
+-- by the usual rules.
+
+-- Copies a tool call into a fork, unless the fork has that call already.
+create or replace function devart_private.inherit_tool_call(
+    p_fork_id uuid, p_call devart.tool_calls
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (
+        select from devart.tool_calls c
+        where c.task_id = p_fork_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.outcome not in ('waiting', 'refused')
+    ) then
+        return;
+    end if;
+    insert into devart.task_steps (
+        task_id, key, effect, status, attempt, trust, repository, started_at, finished_at)
+    select p_fork_id, s.key, s.effect,
+        case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status,
+        0, s.trust, s.repository, now(), now()
+    from devart.task_steps s
+    where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
+    on conflict do nothing;
+    p_call.id := devart.uuid_v7();
+    p_call.task_id := p_fork_id;
+    p_call.attempt := 0;
+    p_call.retry_count := 0;
+    p_call.replay_of := null;
+    p_call.cost_usd := null;
+    p_call.abandoned := false;
+    insert into devart.tool_calls values (p_call.*);
+end
+$$;
+
+-- Copies the `once` calls of a fork's original, which may still be running. Does nothing for a task
+-- that is not a fork.
+create or replace function devart_private.inherit_effects(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.is_fork(p_task_id) then
+        perform devart_private.inherit_tool_call(p_task_id, r.call) from (
+            select c as call from devart.tasks t
+            cross join lateral devart_private.tool_outcomes(t.replay_of, 'infinity') c
+            where t.id = p_task_id and c.effect = 'once' and c.outcome <> 'rejected') r;
+    end if;
+end
+$$;
+
+create or replace function devart_private.is_fork(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.attempt = 0);
+end
+$$;
+
+-- Copies the model calls before p_from, which has the number p_number. They refer to the original's
+-- stored responses. Errors: 55000 one of those is gone.
+create or replace function devart_private.inherit_model_calls(
+    p_fork_id uuid, p_from devart.model_calls, p_number int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+begin
+    for v_row in
+        select l.*, count(*) over (
+            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}') > 1 as is_ambiguous
+        from devart_private.calls_leading_to(p_from.task_id, p_from.attempt, false) l
+        order by l.number
+    loop
+        exit when v_row.number >= p_number;
+        perform devart_private.require_bodies(v_row.call, v_row.number);
+        -- client_left marks a response that even a first attempt can replay.
+        insert into devart.model_calls (
+            task_id, attempt, retry_count, service_id, model_asked, model_used, route, streamed,
+            request_digest, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code,
+            duration_ms, project_id, client_left, created_at, turn)
+        select p_fork_id, 0, 0, o.service_id, o.model_asked, o.model_used, o.route, o.streamed,
+            o.request_digest, o.outcome, o.id, true, 0, o.cut_by_cap, o.status_code, 0,
+            o.project_id, true, (v_row.call).created_at,
+            case when v_row.is_ambiguous then o.turn - 'position' else o.turn end
+        from devart.model_calls o where o.id = coalesce((v_row.call).replay_of, (v_row.call).id);
+    end loop;
+end
+$$;
+
+-- Errors: P0002 no such task, 22023 from_call or capabilities, 55000 the prompts are not stored,
+-- 42501.
+create or replace function devart.fork_task(
+    task_id uuid, from_call int, capabilities text[] default null
+)
+returns devart.tasks language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_from devart.model_calls;
+    v_fork devart.tasks;
+begin
+    perform devart_private.require_supervisor('tasks');
+    v_id := (devart_private.task_with_prompts(fork_task.task_id)).id;
+    perform devart_private.check_list('capabilities', fork_task.capabilities);
+    select c.* into v_from
+    from devart.call_numbers(v_id) n join devart.model_calls c on c.id = n.call_id
+    where n.number = fork_task.from_call order by c.created_at limit 1;
+    if not found then
+        perform devart_private.refuse_argument('from_call', coalesce(
+            'must be from 1 to ' || max(n.number) || ', the number of the task''s last model call',
+            'The task has no model call to fork from.'))
+        from devart.call_numbers(v_id) n;
+    end if;
+    v_fork := devart_private.copy_task(v_id, null, fork_task.capabilities, null);
+    insert into devart_private.replay_attempts (task_id, attempt, committed_at, is_exact)
+    values (v_fork.id, 0, clock_timestamp(), exists (
+        select from devart_private.replay_attempts a
+        where a.task_id = v_id and a.attempt >= v_from.attempt and a.is_exact));
+    perform devart_private.inherit_model_calls(v_fork.id, v_from, fork_task.from_call);
+    perform devart_private.inherit_effects(v_fork.id);
+    perform devart_private.inherit_tool_call(v_fork.id, c)
+    from devart_private.tool_outcomes(v_id, v_from.created_at) c;
+    insert into devart.task_steps (
+        task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
+        started_at, finished_at)
+    select v_fork.id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
+        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+    from devart_private.plain_steps(v_id) s
+    where s.effect = 'once' and s.tries > 0
+       or s.status = 'DONE' and s.finished_at < v_from.created_at
+          -- A fork has children of its own.
+          and not (s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$');
+    return v_fork;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/475_replay_misses.sql ----
+
+begin;
+-- Why an attempt paid again for model calls that an earlier attempt had made. Computed from the
+-- stored requests when devart.why is called, so it adds nothing to a call.
+
+-- The tool whose result differs between two versions of a message, in the format of any route. Null
+-- if the message has no tool result.
+create or replace function devart_private.changed_tool(p_old jsonb, p_new jsonb, p_messages jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(c ->> 'name', c #>> '{function,name}')
+    from jsonb_path_query(p_messages, 'strict $.** ? (@.id == $id || @.call_id == $id)',
+        jsonb_build_object('id', coalesce(p_new ->> 'tool_call_id', p_new ->> 'call_id', (
+            select b ->> 'tool_use_id' from jsonb_path_query(p_new, '$.content[*]') b
+            where not p_old -> 'content' @> jsonb_build_array(b) limit 1), ''))) c
+    where coalesce(c ->> 'name', c #>> '{function,name}') is not null
+    limit 1
+$$;
+
+-- Where the requests of two calls first differ. Null if the new one continues the conversation.
+create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old jsonb;
+    v_new jsonb;
+    v_list text;
+    v_index int;
+    v_name text;
+begin
+    v_old := (select b.request::jsonb from devart.model_call_bodies(p_old_id) b);
+    v_new := (select b.request::jsonb from devart.model_call_bodies(p_new_id) b);
+    v_list := case when v_new ? 'messages' then 'messages' else 'input' end;
+    if v_old is null or v_new is null then
+        return 'the request changed.';
+    elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
+        select m.n - 1 into v_index
+        from rows from (
+            pg_catalog.jsonb_array_elements(v_old -> v_list),
+            pg_catalog.jsonb_array_elements(v_new -> v_list)
+        ) with ordinality as m (earlier, later, n)
+        where m.earlier is distinct from m.later
+        -- The system prompt is the cause only if nothing else has changed.
+        order by m.later ->> 'role' in ('system', 'developer') is true, m.n limit 1;
+    end if;
+    if v_index is null then
+        select left(k, 100) into v_name from jsonb_object_keys(v_old || v_new) k
+        where v_old -> k is distinct from v_new -> k
+          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key')
+        order by k in ('system', 'instructions'), k limit 1;
+        return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
+    elsif v_old -> v_list -> v_index is null then
+        return null;
+    end if;
+    v_name := devart_private.changed_tool(
+        v_old -> v_list -> v_index, v_new -> v_list -> v_index, v_new -> v_list);
+    if v_name is null then
+        return format(
+            'message %s changed. Compute values that vary, such as the time, in a step.',
+            v_index + 1);
+    end if;
+    return format('the result of %s changed.', left(v_name, 128)) || case when exists (
+        select from devart.model_calls m join devart.tool_calls c on c.task_id = m.task_id
+        where m.id = p_new_id and c.tool = v_name) then '' else ' Wrap it with sdk.tool.' end;
+exception when data_exception or program_limit_exceeded then
+    -- jsonb refuses some JSON that providers accept.
+    return 'the request changed.';
+end
+$$;
+
+-- An array of attempt, call_id and explanation, for the last five attempts that paid again. Null if
+-- there are none.
+create or replace function devart_private.replay_misses(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with answered as (
+        select c.id, c.attempt, c.replayed, c.request_digest,
+            coalesce(c.replay_of, c.id) as paid_id,
+            row_number() over (partition by c.attempt order by c.created_at) as n
+        from devart.model_calls c where c.task_id = p_task_id and c.outcome = 'succeeded'
+    ), misses as (
+        select distinct on (a.attempt) a.attempt, a.id, a.n, a.request_digest, e.paid_id
+        from answered a join answered e on e.n = a.n and e.attempt < a.attempt
+        where not a.replayed and not exists (
+            select from answered r where r.attempt = a.attempt and r.paid_id = e.paid_id)
+        order by a.attempt desc, a.n, e.attempt desc limit 5
+    ), explained as materialized (
+        select m.attempt, m.id, coalesce(k.number, m.n) as n, case
+            when m.request_digest <> o.request_digest
+                then devart_private.first_difference(o.id, m.id)
+            when not exists (select from devart_private.model_bodies b where b.call_id = o.id)
+                then 'the earlier response is not stored.'
+            else 'responses are not replayed after a reported failure or a manual retry.'
+            end as cause
+        from misses m join devart.model_calls o on o.id = m.paid_id
+        left join devart.call_numbers(p_task_id) k on k.call_id = o.id
+    )
+    select jsonb_agg(jsonb_build_object('attempt', x.attempt, 'call_id', x.id, 'explanation',
+        format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
+        order by x.attempt)
+    from explained x where x.cause is not null
 $$;
 reset role;
 commit;
@@ -43088,6 +44377,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.outcome <> 'running' and (tg_op = 'INSERT' or old.outcome = 'running')
+       and new.attempt is distinct from 0
        and devart_private.setting('outbox_topics') ? 'notify.trace' then
         perform devart_private.enqueue(
             'notify.trace', null, jsonb_build_object('kind', tg_argv[0], 'id', new.id));
@@ -45841,6 +47131,14 @@ comment on function devart.cancel_task is
     'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
+comment on function devart.fork_task is
+    'Creates a task that replays this one''s record before model call from_call, and runs live '
+    'from there. For supervisors who may read prompts.';
+comment on function devart.export_task is
+    'Returns a task''s model calls, tool calls and steps as one JSON document. For users who may '
+    'read prompts.';
+comment on function devart.call_numbers is
+    'Numbers the successful model calls of a task from 1. A replay has its original''s number.';
 comment on function devart.replay_task is
     'Creates a copy of a task, optionally with another payload. The copy has no parent or run, '
     'and names the original in replay_of.';
@@ -46443,9 +47741,13 @@ comment on function devart.begin_tool_call is
     'Starts a call of a function tool. The verdict is run, replay (with the saved result or '
     'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
-    'calls within the attempt.';
+    'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
+    'many seconds before the task is suspended.';
+comment on function devart.yield_tool_call is
+    'Lets the task be suspended while this call of a function tool is running. The next attempt '
+    'treats the call as interrupted.';
 comment on function devart.finish_tool_call is
-    'Saves the result (JSON text, up to 1 MiB) or the error of a call of a function tool.';
+    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool.';
 comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
@@ -46464,6 +47766,16 @@ comment on column devart.tool_calls.outcome is
 comment on column devart.tool_calls.replay_of is
     'The call whose outcome was returned. That row has the arguments and the result.';
 comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
+comment on column devart.tool_calls.extra is
+    'JSON text with which an SDK restores the type of the result and the changes to a context.';
+comment on column devart.tool_calls.asked_by is
+    'The model call that most likely asked for this call.';
+comment on column devart.tool_calls.nested_in is 'The keys of the enclosing steps and tool calls.';
+comment on column devart.tool_calls.yielded is 'The task could be suspended during this call.';
+comment on column devart.model_calls.turn is
+    'Digests that locate a task''s call in its conversation. The format may change.';
+comment on column devart.model_calls.request_changes is
+    'What had changed in a request that was replayed nevertheless.';
 reset role;
 commit;
 
@@ -47289,7 +48601,10 @@ grant select on devart.tool_servers, devart.server_tools, devart.tool_rules, dev
     to authenticated;
 grant select on devart.tool_calls to authenticated, devart_agent;
 grant execute on function devart.set_tool_rule, devart.delete_tool_rule to authenticated;
-grant execute on function devart.begin_tool_call, devart.finish_tool_call to devart_agent;
+grant execute on function devart.begin_tool_call, devart.finish_tool_call, devart.yield_tool_call
+    to devart_agent;
+grant execute on function devart.fork_task, devart.export_task to authenticated;
+grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function
     devart_private.report_tool_server, devart_private.gateway_tools,
     devart_private.gateway_tool_servers,

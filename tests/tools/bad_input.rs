@@ -53,7 +53,7 @@ async fn large_results_odd_text_and_errors_are_replayed_exactly() -> Result<()> 
         for arguments in [
             json!({"size": 2 << 20, "echo": "\0<b>😀"}),
             json!({"size": 9 << 20}),
-            json!({"echo": "x".repeat(1 << 20)}),
+            json!({"echo": "x".repeat(8 << 20)}),
             json!({"fail": true, "echo": "\0"}),
             json!({"exit": true}),
             json!({}),
@@ -64,7 +64,12 @@ async fn large_results_odd_text_and_errors_are_replayed_exactly() -> Result<()> 
     };
     let first = calls(&client).await?;
     assert!(first[0].ends_with("x\0<b>😀"));
-    for (index, cause) in [(1, "8 MiB"), (2, "1 MiB"), (3, "\0"), (4, "exited")] {
+    for (index, cause) in [
+        (1, "8 MiB"),
+        (2, "arguments are larger than 8 MiB"),
+        (3, "\0"),
+        (4, "exited"),
+    ] {
         fails(first[index].clone(), cause);
     }
     ran(first[5].clone());

@@ -8,6 +8,7 @@ mod keys;
 mod money;
 mod projects;
 mod rate_limits;
+mod replay;
 mod replay_misses;
 mod rules;
 

@@ -58,6 +58,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::overview::router())
         .merge(routes::tasks::router())
         .merge(routes::boards::router())
+        .merge(routes::records::router())
         .merge(routes::claims::router())
         .merge(routes::steps::router())
         .merge(routes::task_logs::router())

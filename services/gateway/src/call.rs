@@ -14,6 +14,7 @@ use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
 use crate::refusal::Refusal;
 use crate::relay::{self, Relayed};
+use crate::request::Identity;
 use crate::settlement::Held;
 use crate::state::Gateway;
 use crate::store::{Replay, Verdict};
@@ -26,10 +27,11 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 impl Call {
     /// Responds to the client, and returns when the call is settled.
     pub async fn run(self, gateway: Arc<Gateway>, mut client: Client) {
-        let digest = self.caller.task_id.map(|_| self.request.digest());
+        let identity = self.caller.task_id.map(|_| self.request.identity());
+        let identity = identity.as_ref();
         let (mut failed, mut failure) = (Vec::new(), None);
         let response = loop {
-            let admission = match self.admit(&gateway, digest, &failed, &client).await {
+            let admission = match self.admit(&gateway, identity, &failed, &client).await {
                 Ok(Verdict::Admitted(admission)) => admission,
                 Ok(Verdict::Replay(replay)) => break self.replay(replay),
                 Ok(Verdict::WaitForHolds | Verdict::WaitForResponse) => return,
@@ -74,7 +76,7 @@ impl Call {
     async fn admit(
         &self,
         gateway: &Gateway,
-        digest: Option<Uuid>,
+        identity: Option<&Identity>,
         failed: &[Uuid],
         client: &Client,
     ) -> Result<Verdict, SharedError> {
@@ -82,17 +84,17 @@ impl Call {
         let (store, mut pause) = (&gateway.store, FIRST_PAUSE);
         let mut until = Instant::now() + gateway.hold_wait;
         // A task's retry must see its original, and a batch does not see its own calls.
-        let may_repeat = self.is_retry && digest.is_some();
+        let may_repeat = self.is_retry && identity.is_some();
         if failed.is_empty()
             && self.test_of.is_none()
             && !may_repeat
-            && let Some(verdict) = store.begin_in_batch(self, digest, &conversation).await?
+            && let Some(verdict) = store.begin_in_batch(self, identity, &conversation).await?
         {
             return Ok(verdict);
         }
         loop {
             let may_wait = Instant::now() < until;
-            let begun = store.begin(self, digest, &conversation, failed, may_wait);
+            let begun = store.begin(self, identity, &conversation, failed, may_wait);
             let verdict = begun.await?;
             match verdict {
                 Verdict::WaitForHolds => (),

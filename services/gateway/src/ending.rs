@@ -5,6 +5,7 @@ use rust_decimal::Decimal;
 use serde::Serialize;
 use uuid::Uuid;
 
+use crate::turn::Reply;
 use crate::usage::Usage;
 
 pub const SUCCEEDED: &str = ModelCallOutcome::Succeeded.as_str();
@@ -40,6 +41,7 @@ pub struct Ending {
     pub pin: Option<Uuid>,
     /// Of the id that a later request can give as `previous_response_id`.
     pub response_digest: Option<Uuid>,
+    pub reply: Option<Reply>,
     pub first_byte_ms: Option<u32>,
     pub duration_ms: u32,
 }

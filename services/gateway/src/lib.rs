@@ -34,6 +34,7 @@ mod state;
 mod store;
 mod tags;
 mod tools;
+mod turn;
 mod usage;
 mod wire;
 

@@ -13,6 +13,7 @@ use uuid::Uuid;
 use crate::chain::{self, Chain};
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
+use crate::turn::Turn;
 use crate::{estimate, usage};
 
 /// A call is refused if it cannot afford this many output tokens.
@@ -35,6 +36,13 @@ const NOT_IDENTIFYING: [&str; 8] = [
 
 /// Members that are large and rarely change between the calls of a conversation.
 const STABLE: [&str; 3] = ["tools", "system", "instructions"];
+
+/// What a later attempt's request is compared with.
+pub struct Identity {
+    /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
+    pub digest: Uuid,
+    pub turn: Turn,
+}
 
 /// A parsed request.
 #[derive(Debug)]
@@ -188,19 +196,30 @@ impl ModelRequest {
         body.into_bytes()
     }
 
-    /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
-    pub fn digest(&self) -> Uuid {
+    /// Reads the whole request, which only the calls of tasks need.
+    pub fn identity(&self) -> Identity {
         let members: BTreeMap<&str, &str> = self.all().collect();
         let mut hash = Sha256::new_with_prefix(self.route.name());
+        let mut parsed = Value::Null;
         for (name, raw) in members {
             if !NOT_IDENTIFYING.contains(&name) {
                 // A `Value` is written with sorted keys and no spaces.
-                let canonical = serde_json::from_str::<Value>(raw).map(|it| it.to_string());
+                let value = serde_json::from_str::<Value>(raw).ok();
                 hash.update(format!("{name:?}:"));
-                hash.update(canonical.as_deref().unwrap_or(raw));
+                hash.update(
+                    value
+                        .as_ref()
+                        .map(Value::to_string)
+                        .as_deref()
+                        .unwrap_or(raw),
+                );
+                parsed[name] = value.unwrap_or_default();
             }
         }
-        chain::short(hash)
+        Identity {
+            digest: chain::short(hash),
+            turn: Turn::of(self.route, &parsed, self.raw("tools").unwrap_or_default()),
+        }
     }
 
     /// The items of the conversation. Empty if it is not a list.
@@ -278,12 +297,16 @@ mod tests {
 
     #[test]
     fn identical_means_equal_json_whatever_the_streaming_and_metadata() {
-        let digest = chat(r#"{"model":"m","messages":[{"a":1,"b":"é"}]}"#).digest();
+        let digest = chat(r#"{"model":"m","messages":[{"a":1,"b":"é"}]}"#)
+            .identity()
+            .digest;
         let same =
             r#"{"messages": [{"b":"\u00e9", "a":1}], "model":"m", "stream":true, "user":"u"}"#;
-        assert_eq!(chat(same).digest(), digest);
+        assert_eq!(chat(same).identity().digest, digest);
         assert_ne!(
-            chat(r#"{"model":"m","messages":[{"a":2,"b":"é"}]}"#).digest(),
+            chat(r#"{"model":"m","messages":[{"a":2,"b":"é"}]}"#)
+                .identity()
+                .digest,
             digest
         );
     }

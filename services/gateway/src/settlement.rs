@@ -13,6 +13,7 @@ use crate::in_flight::Flight;
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::Admission;
+use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
 use crate::{conversation, observe, wire};
 
@@ -77,6 +78,7 @@ impl Held {
                 Endpoint::Responses => conversation::digest(&response["id"]),
                 _ => None,
             },
+            reply: Some(Reply::of(request.route, response)),
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
             cut_by_cap: cap != request.cap && wire::reached_cap(response),

@@ -338,6 +338,7 @@ create or replace function devart_private.expire_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.withdraw_ended_requests();
     return devart_private.do_rows('expire_these_approvals', array(
         select a.id from devart.approvals a
         where a.status = 'PENDING' and a.expires_at <= now()

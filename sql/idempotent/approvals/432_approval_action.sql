@@ -169,13 +169,14 @@ begin
 end
 $$;
 
--- Writes the question down, and lets the task wait for the answer.
+-- Creates the request. The task is suspended, unless its agent waits in place (detail.waits_until).
 create or replace function devart_private.ask_for_action(
     p_question devart.approvals, p_lease_token uuid, p_expires_in interval
 )
 returns devart.approvals language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.withdraw_tool_request(p_question.subject_id, null);
     insert into devart.approvals as a (
         subject, subject_id, digest, action, key, summary, cost_usd, preconditions, quorum,
         requested_by, eligible_role, eligible_people, on_expiry, detail, expires_at, trust
@@ -191,12 +192,22 @@ begin
     )
     returning a.* into p_question;
     perform devart_private.check_people_asked(p_question);
-    -- The approval ends before the wait does, which is there so that no task waits for ever.
-    perform devart_private.begin_wait(
-        p_question.subject_id, p_lease_token, 'approval', null,
-        p_question.expires_at + interval '1 hour', p_approval_id => p_question.id);
+    if p_question.detail -> 'waits_until' is null then
+        perform devart_private.await_approval(p_question, p_lease_token);
+    end if;
     return p_question;
 end
+$$;
+
+-- Suspends the task. The wait ends after the approval does, so that no task waits forever.
+create or replace function devart_private.await_approval(
+    p_approval devart.approvals, p_lease_token uuid
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.begin_wait(
+        p_approval.subject_id, p_lease_token, 'approval', null,
+        p_approval.expires_at + interval '1 hour', p_approval_id => p_approval.id)
 $$;
 
 create or replace function devart_private.approval_decisions_action()
@@ -211,7 +222,9 @@ returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select exists (
         select from devart.tasks t
-        where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL')
+        where t.id = p_approval.subject_id and (
+            t.status = 'AWAITING_APPROVAL' or p_approval.detail ? 'waits_until'
+            and devart_private.is_same_life(t.id, p_approval.created_at)))
 $$;
 
 -- What the agent is answered.
@@ -220,6 +233,10 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.wake_task(
         p_approval.subject_id, devart_private.decision_in_short(p_approval))
+    -- After it waited in place, the task may be waiting for something else.
+    where p_approval.detail -> 'waits_until' is null or exists (
+        select from devart.task_waits w
+        where w.task_id = p_approval.subject_id and w.approval_id = p_approval.id)
 $$;
 
 create or replace function devart_private.approval_granted_action(

@@ -19,6 +19,14 @@ comment on function devart.cancel_task is
     'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
+comment on function devart.fork_task is
+    'Creates a task that replays this one''s record before model call from_call, and runs live '
+    'from there. For supervisors who may read prompts.';
+comment on function devart.export_task is
+    'Returns a task''s model calls, tool calls and steps as one JSON document. For users who may '
+    'read prompts.';
+comment on function devart.call_numbers is
+    'Numbers the successful model calls of a task from 1. A replay has its original''s number.';
 comment on function devart.replay_task is
     'Creates a copy of a task, optionally with another payload. The copy has no parent or run, '
     'and names the original in replay_of.';

@@ -4,9 +4,13 @@ comment on function devart.begin_tool_call is
     'Starts a call of a function tool. The verdict is run, replay (with the saved result or '
     'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
-    'calls within the attempt.';
+    'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
+    'many seconds before the task is suspended.';
+comment on function devart.yield_tool_call is
+    'Lets the task be suspended while this call of a function tool is running. The next attempt '
+    'treats the call as interrupted.';
 comment on function devart.finish_tool_call is
-    'Saves the result (JSON text, up to 1 MiB) or the error of a call of a function tool.';
+    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool.';
 comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
@@ -25,3 +29,13 @@ comment on column devart.tool_calls.outcome is
 comment on column devart.tool_calls.replay_of is
     'The call whose outcome was returned. That row has the arguments and the result.';
 comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
+comment on column devart.tool_calls.extra is
+    'JSON text with which an SDK restores the type of the result and the changes to a context.';
+comment on column devart.tool_calls.asked_by is
+    'The model call that most likely asked for this call.';
+comment on column devart.tool_calls.nested_in is 'The keys of the enclosing steps and tool calls.';
+comment on column devart.tool_calls.yielded is 'The task could be suspended during this call.';
+comment on column devart.model_calls.turn is
+    'Digests that locate a task''s call in its conversation. The format may change.';
+comment on column devart.model_calls.request_changes is
+    'What had changed in a request that was replayed nevertheless.';

@@ -107,7 +107,8 @@ begin
         b.response::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
+    join devart.model_calls p on p.id = b.call_id
+    cross join lateral coalesce(p.task_id, p.agent_id, p.key_id, p.service_id) as o (id)
     where c.id = model_call_bodies.call_id
       and (devart.reads_prompts() or c.user_id = devart.my_user_id())
       and (devart_private.sees_project(c.project_id)

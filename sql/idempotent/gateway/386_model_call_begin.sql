@@ -2,102 +2,6 @@
 -- The gateway calls begin_model_call for each call that its batch did not admit. Holding is native
 -- (pg_devart/src/money/model_call.rs).
 
--- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
--- that used a retry, unless one of its requests was never answered: the provider or the gateway
--- failed, or the call was refused. A request that the provider rejected as invalid does not count,
--- since it may have been built from a response.
-create or replace function devart_private.last_suspect_attempt(p_task_id uuid, p_retry_count int)
-returns int language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(max(failed.attempt), 0) from (
-        select max(c.attempt) as attempt from devart.model_calls c
-        where c.task_id = p_task_id and c.retry_count < p_retry_count
-        group by c.retry_count) failed
-    where not exists (
-        select from devart.model_calls c
-        where c.task_id = p_task_id and c.attempt = failed.attempt
-          and c.outcome not in ('succeeded', 'disconnected') and c.request_digest is not null
-          and coalesce(c.status_code not in (400, 413, 422), true)
-          and not exists (
-              select from devart.model_calls again
-              where again.task_id = p_task_id and again.attempt = c.attempt
-                and again.request_digest = c.request_digest and again.outcome = 'succeeded'
-                and again.created_at > c.created_at))
-$$;
-
--- Whether a task's request that is not a retry can have a response to replay.
-create or replace function devart_private.may_replay(p_call devart.model_calls)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return p_call.attempt > 1 or exists (
-        select from devart.model_calls c where c.task_id = p_call.task_id and c.client_left);
-end
-$$;
-
--- Pay once. The n-th identical request of an attempt gets the n-th response that earlier attempts
--- received, unless the task has ended since, or failed in a way that a response may have caused.
--- It also gets a response of its own attempt that the client did not receive: the client left, or
--- says that it is retrying (p_is_retry) although no such request has failed. Null if there is none.
-drop function if exists devart_private.replay_model_call(devart.model_calls);
-create or replace function devart_private.replay_model_call(
-    p_call devart.model_calls, p_is_retry boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_suspect int := devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count);
-    v_is_unseen boolean := p_is_retry and not exists (
-        select from devart.model_calls c
-        where c.task_id = p_call.task_id and c.attempt = p_call.attempt
-          and c.request_digest = p_call.request_digest
-          and c.outcome not in ('running', 'succeeded')
-          -- The client never saw a failure after which another deployment took over.
-          and not exists (
-              select from devart.model_calls o
-              where o.task_id = c.task_id and o.attempt = c.attempt
-                and o.request_digest = c.request_digest and o.service_id = c.service_id
-                and o.deployment_id <> c.deployment_id and o.created_at > c.created_at
-                and o.outcome in ('running', 'succeeded')));
-    v_original record;
-    v_id uuid;
-begin
-    select c.id, c.outcome, c.service_id, c.model_used, c.status_code, c.cut_by_cap, b.response,
-        b.stream
-    into v_original
-    from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
-    where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-      and c.attempt > v_suspect and (c.attempt < p_call.attempt or c.client_left or v_is_unseen)
-      and c.retry_count <= p_call.retry_count
-      and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
-      and not exists (
-          select from devart.model_calls r
-          where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = c.id)
-      and devart_private.is_same_life(p_call.task_id, c.created_at)
-    order by case when c.attempt < p_call.attempt or c.client_left then c.id end, c.id desc limit 1;
-    if not found then
-        return null;
-    elsif v_original.outcome = 'running' then
-        return '{"verdict": "wait_for_response"}';
-    end if;
-    insert into devart.model_calls as c (
-        task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms, project_id, tags
-    ) values (
-        p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
-        p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
-        v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
-        p_call.project_id, p_call.tags
-    )
-    returning c.id into v_id;
-    return jsonb_build_object(
-        'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_original.response,
-        'stream', case when p_call.streamed then v_original.stream end);
-end
-$$;
-
 -- Whether a refused call would be admitted if the open holds were released.
 create or replace function devart_private.only_holds_refuse(
     p_call devart.model_calls, p_service_id uuid, p_refusal jsonb
@@ -144,12 +48,12 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
-        p_call.user_id, p_call.tags
+        p_call.user_id, p_call.tags, p_call.turn
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
@@ -304,8 +208,8 @@ $$;
 -- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
--- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, and test_of
--- (the model whose test this is; it needs no key and has no fallback).
+-- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
+-- offered, and test_of (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -367,9 +271,10 @@ begin
     v_call.route := p_route;
     v_call.streamed := p_streamed;
     v_call.request_digest := p_digest;
+    v_call.turn := nullif(p_options -> 'turn', 'null');
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
-        v_answer := devart_private.replay_model_call(v_call, v_is_retry);
+        v_answer := devart_private.replay_model_call(v_call, v_is_retry, p_options -> 'offered');
         if v_answer is not null then
             return v_answer;
         end if;
@@ -455,12 +360,12 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider
+        provider, turn
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider
+        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn
     )
     returning * into v_call;
     return v_answer

@@ -103,17 +103,17 @@ begin
     for v_call in
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
-             status_code, error, first_byte_ms, duration_ms) = (
+             status_code, error, first_byte_ms, duration_ms, turn) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
-                r.first_byte_ms, r.duration_ms
+                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn)
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
-                duration_ms int))
+                duration_ms int, reply jsonb))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -141,8 +141,9 @@ $$;
 -- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
 -- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
 -- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, tiers and billed_usd. Returns the costs in US dollars, in the
--- order of p_ids. Calling it again changes nothing; a call that was presumed spent is corrected.
+-- retry_after, pin, response_digest, reply, tiers and billed_usd. Returns the costs in US dollars,
+-- in the order of p_ids. Calling it again changes nothing; a call that was presumed spent is
+-- corrected.
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
     p_parts text[], p_responses text[], p_streams text[]

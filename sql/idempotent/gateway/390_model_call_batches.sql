@@ -61,11 +61,11 @@ begin
         insert into devart.model_calls (
             id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
             streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider)
+            provider, turn)
         select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
             (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
             (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider
+            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn
         from taken t
     )
     select array(select t.place from taken t) into v_places;
@@ -107,7 +107,8 @@ begin
         from rows from (jsonb_to_recordset(p_requests) as (
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
-            choices int, tiers jsonb, tags jsonb, conversation jsonb)) with ordinality r
+            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb
+        )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
         if v_request.is_new then
@@ -146,9 +147,10 @@ begin
         v_call.route := v_request.route;
         v_call.streamed := v_request.streamed;
         v_call.request_digest := v_request.digest;
+        v_call.turn := v_request.turn;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
-            v_plan.verdict := devart_private.replay_model_call(v_call, false);
+            v_plan.verdict := devart_private.replay_model_call(v_call, false, v_request.offered);
             if v_plan.verdict ->> 'verdict' = 'replay' then
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;

@@ -15,6 +15,7 @@ $$;
 
 -- The first running step of the current attempt whose result would be lost without the lease. The
 -- gateway finishes the calls of tool servers, which have their hold from the start, without one.
+-- A tool call that has yielded does not count.
 create or replace function devart_private.running_step(p_task_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -23,6 +24,9 @@ begin
         select s.key
         from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
         where t.id = p_task_id and s.status = 'RUNNING' and s.hold_id is null
+          and s.key not in (
+              select devart_private.tool_step_key(c) from devart.tool_calls c
+              where c.task_id = p_task_id and c.attempt = t.attempt and c.yielded)
         order by s.started_at limit 1);
 end
 $$;

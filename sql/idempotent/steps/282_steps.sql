@@ -10,6 +10,7 @@ begin
     delete from devart.task_steps s where s.task_id = old.id;
     delete from devart.task_logs l where l.task_id = old.id;
     delete from devart.tool_calls c where c.task_id = old.id;
+    delete from devart_private.replay_attempts a where a.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
@@ -80,6 +81,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     delete from devart.task_steps s where s.task_id = new.id and s.effect <> 'once';
+    perform devart_private.match_exactly(new.id, new.attempt);
     return null;
 end
 $$;

@@ -360,7 +360,15 @@ begin
             'movers', '[{"kind": "people"}]'::jsonb || (v_why -> 'movers'),
             'why', format('%s %s', devart_private.stops_in_words(v_stops), v_why ->> 'why'));
     end if;
-    if v_task.attempt > 1 then
+    if v_task.status in ('TODO', 'IN_PROGRESS') then
+        v_why := v_why || coalesce((
+            select jsonb_build_object('approval_id', a.id, 'why', format(
+                '%s A call of %s is waiting for approval.', v_why ->> 'why', a.detail ->> 'tool'))
+            from devart.approvals a
+            where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+        ), '{}');
+    end if;
+    if v_task.attempt > 1 or v_task.replay_of is not null then
         v_why := v_why
             || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
     end if;

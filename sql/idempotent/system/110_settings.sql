@@ -99,6 +99,10 @@ insert into devart_private.setting_defaults as d (key, value, description, schem
      'Whether requests and responses of model calls are stored. Without them a task that is '
      'attempted again pays for its calls again.',
      '{"type": "boolean"}'),
+    ('replay_matching', '"conversation"',
+     'With conversation, the model calls that led to an effect or an approval request are replayed '
+     'even if their requests have changed. With exact, only identical requests are replayed.',
+     '{"type": "string", "enum": ["conversation", "exact"]}'),
     ('retention_days_model_bodies', '30',
      'Requests and responses of model calls are deleted after this many days. The calls themselves '
      'are kept for retention_days_tasks.',

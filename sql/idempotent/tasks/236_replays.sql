@@ -13,16 +13,27 @@ create or replace function devart.replay_task(
 )
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
-#variable_conflict use_column
+begin
+    perform devart_private.require_supervisor('tasks');
+    return devart_private.copy_task(
+        replay_task.task_id, replay_task.payload, null, replay_task.idempotency_key);
+end
+$$;
+
+-- The new task of replay_task and fork_task. A null payload or list keeps the original's.
+create or replace function devart_private.copy_task(
+    p_task_id uuid, p_payload jsonb, p_capabilities text[], p_key text
+)
+returns devart.tasks language plpgsql
+set search_path = pg_catalog, pg_temp as $$
 declare
     v_digest bytea;
     v_task devart.tasks;
     v_old devart.approvals;
 begin
-    perform devart_private.require_supervisor('tasks');
-    if replay_task.idempotency_key is not null then
+    if p_key is not null then
         v_digest := sha256(convert_to(concat(
-            'replay ', replay_task.task_id, replay_task.payload::devart.task_payload), 'UTF8'));
+            'replay ', p_task_id, p_payload::devart.task_payload), 'UTF8'));
     end if;
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
@@ -30,25 +41,26 @@ begin
         idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
     )
     select
-        o.title, o.description, o.priority, coalesce(replay_task.payload, o.payload), o.service_id,
-        o.required_capabilities, o.max_retries, o.estimated_cost_usd, o.timeout_seconds,
-        o.needs_approval, o.trust, o.repository, o.id, replay_task.idempotency_key, v_digest,
+        o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
+        coalesce(p_capabilities, o.required_capabilities), o.max_retries,
+        o.estimated_cost_usd, o.timeout_seconds,
+        o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
         o.project_id, o.concurrency_key, o.concurrency_limit
-    from devart.tasks o where o.id = replay_task.task_id and devart_private.in_project(o.project_id)
+    from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
     ) where idempotency_key is not null do nothing
     returning t.* into v_task;
     if not found then
         return devart_private.earlier_replay(
-            replay_task.task_id, replay_task.idempotency_key, v_digest);
+            p_task_id, p_key, v_digest);
     end if;
-    v_old.subject_id := replay_task.task_id;
+    v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)
     from devart_private.involved_in_task(v_old) i
     group by i.id;
-    perform devart_private.link_as(replay_task.task_id, v_task.id, null);
+    perform devart_private.link_as(p_task_id, v_task.id, null);
     return v_task;
 end
 $$;

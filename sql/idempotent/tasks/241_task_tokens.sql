@@ -11,14 +11,22 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The secret for an agent whose key the API has checked; no row if it does not hold this lease.
+-- The attempt is handed to another program, as under the runner. That program's own tools run again
+-- in every attempt, so only its identical requests are replayed.
 create or replace function devart_private.issue_task_token(
     p_agent_id uuid, p_key_id text, p_task_id uuid, p_lease_token uuid
 )
-returns setof bytea language sql stable security definer
+returns setof bytea language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.task_token_secret(
-        devart_private.seal_lease_token(p_lease_token), p_key_id)
-    from devart_private.attempt_under(p_agent_id, p_task_id, p_lease_token)
+begin
+    perform from devart_private.attempt_under(p_agent_id, p_task_id, p_lease_token);
+    if found then
+        perform devart_private.match_exactly(t.id, t.attempt)
+        from devart.tasks t where t.id = p_task_id;
+        return next devart_private.task_token_secret(
+            devart_private.seal_lease_token(p_lease_token), p_key_id);
+    end if;
+end
 $$;
 
 -- The lease that a token belongs to; no row if the secret is wrong or the lease has ended.

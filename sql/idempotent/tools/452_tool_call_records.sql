@@ -36,7 +36,7 @@ begin
     p_call.abandoned := false;
     p_call.created_at := clock_timestamp();
     p_call.finished_at := case when p_outcome <> 'running' then p_call.created_at end;
-    if p_call.replay_of is not null or not devart_private.key_stores_prompts(p_call.key_id)
+    if not devart_private.key_stores_prompts(p_call.key_id)
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;
@@ -55,9 +55,10 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     p_call.replay_of := p_original.id;
+    p_call.arguments := case when p_call.digest <> p_original.digest then p_call.arguments end;
     p_call.effect := coalesce(p_original.effect, p_call.effect);
     return devart_private.record_tool_call(p_call, 'replay', p_original.outcome, p_original.error)
-        || jsonb_build_object('result', p_original.result);
+        || jsonb_build_object('result', p_original.result, 'extra', p_original.extra);
 end
 $$;
 
@@ -76,6 +77,19 @@ begin
             tries = least(s.tries, 999999999) + 1, started_at = excluded.started_at,
             hold_id = excluded.hold_id, finished_at = excluded.finished_at,
             trust = 'internal', repository = null;
+end
+$$;
+
+-- Gives a call the outcome of another one, and a step of its own, so that no later attempt runs it.
+create or replace function devart_private.reuse_tool_run(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.write_tool_step(p_call, case p_run.outcome
+        when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
+    return devart_private.replay_tool_call(p_call, p_run);
 end
 $$;
 

@@ -49,9 +49,11 @@ end
 $$;
 
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
--- any), ask or rejected. A rejection stands even if the call no longer needs approval.
+-- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
+-- needs approval. p_options: as for decide_tool_call.
+drop function if exists devart_private.authorize_tool_call(devart.tool_calls, boolean);
 create or replace function devart_private.authorize_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean
+    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -59,13 +61,32 @@ declare
     v_is_needed boolean := p_needs_approval
         or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
     v_request devart.approvals;
+    v_is_first boolean := p_call.attempt = 1 and not devart_private.is_fork(p_call.task_id);
     v_approval devart.approvals;
+    v_decision jsonb;
 begin
-    if not v_is_needed and p_call.attempt = 1 then
+    if not v_is_needed and v_is_first then
         return '{"verdict": "run"}';
     end if;
     v_request := devart_private.tool_approval_request(p_call);
     v_approval := devart_private.answer_to(v_request);
+    if v_approval.id is null and not v_is_first then
+        -- After a manual retry and in a fork, a rejection that the conversation builds on stands.
+        select a.* into v_approval
+        from devart.tool_calls c join devart.approvals a on a.id = c.approval_id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.outcome = 'rejected'
+          and (c.attempt = 0 or devart_private.is_committed(c))
+        limit 1;
+    end if;
+    if not v_is_first and (
+        v_approval.id is null or v_approval.detail ? 'repeats' and v_approval.decision = 'reject'
+    ) and p_call.effect = 'once' then
+        v_decision := devart_private.guard_tool_call(p_call, p_options);
+        if v_decision is not null then
+            return v_decision;
+        end if;
+    end if;
     if v_approval.status <> 'APPROVED' then
         p_call.approval_id := v_approval.id;
         return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
@@ -102,40 +123,5 @@ begin
     return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
         'The outcome of this call of %s is unknown, and the approver did not let it run again: %s',
         p_call.tool, v_note));
-end
-$$;
-
--- Suspends the task for the verdict ask or ask_again. The verdict is waiting, or busy while other
--- steps of the attempt run, whose results would be lost.
-create or replace function devart_private.ask_about_tool_call(
-    p_call devart.tool_calls, p_verdict text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_lease_token uuid := (
-        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
-        where t.id = p_call.task_id);
-    v_request devart.approvals;
-begin
-    if devart_private.running_step(p_call.task_id) is not null then
-        return '{"verdict": "busy"}';
-    end if;
-    p_call.id := devart.uuid_v7();
-    p_call.effect := 'once';
-    v_request := devart_private.tool_approval_request(p_call);
-    if p_verdict = 'ask' then
-        p_call.approval_id := (devart_private.ask_for_action(
-            v_request, v_lease_token, make_interval(
-                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
-    else
-        p_call.approval_id :=
-            devart_private.ask_about_step(p_call.task_id, v_lease_token, v_request.key);
-        update devart.approvals a
-        set detail = a.detail || v_request.detail, summary = format(
-            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
-        where a.id = p_call.approval_id;
-    end if;
-    return devart_private.record_tool_call(p_call, 'waiting', 'waiting');
 end
 $$;

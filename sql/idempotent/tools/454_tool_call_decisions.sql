@@ -18,18 +18,20 @@ $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
 -- which it may have caused. Nor is the error of a function tool that met a rate limit.
+-- An error that a committed model call has seen is always replayed.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_run.outcome = 'failed' and p_run.retry_count = p_call.retry_count
+    select p_run.outcome = 'failed' and (p_run.retry_count = p_call.retry_count
         and devart_private.is_same_life(p_call.task_id, p_run.created_at)
         and not exists (
             select from devart_private.rate_limited_requests r
             where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
               and r.attempt < p_call.attempt
               and r.refused_at between p_run.created_at and p_run.finished_at)
+        or devart_private.is_committed(p_run))
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.
@@ -42,7 +44,8 @@ begin
     return p_run.server is not null and p_run.effect = 'pure' and (
         not devart_private.is_same_life(p_call.task_id, p_run.created_at)
         or p_run.retry_count < p_call.retry_count and p_run.attempt
-            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count));
+            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count)
+    ) and not devart_private.is_committed(p_run);
 end
 $$;
 
@@ -59,22 +62,38 @@ set search_path = pg_catalog, pg_temp as $$
         end::text
 $$;
 
+-- Records a user's word that a run succeeded.
+create or replace function devart_private.confirm_tool_run(p_id uuid, p_result jsonb)
+returns devart.tool_calls language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tool_calls c
+    set outcome = 'succeeded', error = null, extra = null,
+        result = devart_private.confirmed_result(c.server, p_result)
+    where c.id = p_id returning c.*
+$$;
+
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
 --   ask, ask_again    pass it to ask_about_tool_call
 --   running           call_id is this call, and has not finished
--- Without p_replays, calls of earlier attempts run again unless they needed approval.
+-- p_options: replay (if false, calls of earlier attempts run again unless they needed approval),
+-- resumed (the attempt continues a session) and replayed_steps.
+drop function if exists devart_private.decide_tool_call(devart.tool_calls, boolean, boolean);
 create or replace function devart_private.decide_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean, p_replays boolean
+    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_key text := devart_private.tool_step_key(p_call);
+    v_replays boolean := not p_options @> '{"replay": false}';
     v_step devart.task_steps;
     v_run devart.tool_calls;
 begin
+    if p_call.effect = 'once' then
+        perform devart_private.inherit_effects(p_call.task_id);
+    end if;
     select s.* into v_step from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = v_key;
     if found then
@@ -88,17 +107,13 @@ begin
         update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
     end if;
     if v_run.id is null or devart_private.is_stale_read(p_call, v_run)
-       or not p_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
+       or not v_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
        and v_run.approval_id is null and not p_needs_approval then
-        return devart_private.authorize_tool_call(p_call, p_needs_approval);
+        return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
     end if;
 
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
-        -- A user confirmed that it happened.
-        update devart.tool_calls c
-        set outcome = 'succeeded', error = null,
-            result = devart_private.confirmed_result(c.server, v_step.result)
-        where c.id = v_run.id returning c.* into v_run;
+        v_run := devart_private.confirm_tool_run(v_run.id, v_step.result);
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
         if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
@@ -108,7 +123,7 @@ begin
     elsif 'once' in (v_step.effect, v_run.effect, p_call.effect) then
         return devart_private.authorize_second_run(p_call);
     end if;
-    return devart_private.authorize_tool_call(p_call, p_needs_approval);
+    return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
 end
 $$;
 

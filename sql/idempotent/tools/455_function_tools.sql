@@ -1,12 +1,12 @@
 -- Tools that an agent runs itself: the functions behind sdk.tool.
 
--- Errors: 22023 the text is not JSON, or is longer than 1 MiB.
+-- Errors: 22023 the text is not JSON, or is longer than 8 MiB.
 create or replace function devart_private.check_json_text(p_field text, p_text text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if octet_length(p_text) > 1048576 then
-        perform devart_private.refuse_argument(p_field, 'must not be longer than 1 MiB');
+    if octet_length(p_text) > 8 << 20 then
+        perform devart_private.refuse_argument(p_field, 'must not be longer than 8 MiB');
     end if;
     perform p_text::json;
 exception when invalid_text_representation or statement_too_complex then
@@ -16,18 +16,28 @@ $$;
 
 -- Decides about a call of a function tool. arguments: the canonical JSON text of an object.
 -- occurrence: the call's number among this attempt's calls with the same tool and arguments.
+-- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
+-- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
+-- replayed_steps: the keys of the steps that this attempt has replayed.
 -- The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
---   waiting   the task awaits approval_id, and its lease has ended
+--   pending   only with wait: approval_id is not decided yet, so call again soon
+--   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 -- Errors: those of begin_step.
+drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
-    occurrence int default 1, effect text default 'idempotent', approval boolean default false
+    occurrence int default 1, effect text default 'idempotent', approval boolean default false,
+    wait int default null, replay boolean default true, nested_in text[] default null,
+    replayed_steps text[] default null
 )
-returns table (verdict text, call_id uuid, result text, error text, approval_id uuid)
+returns table (
+    verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
+    task_occurrence int
+)
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
@@ -48,6 +58,13 @@ begin
         perform devart_private.refuse_argument('effect', 'must be pure, idempotent or once');
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
+    elsif wait not between 0 and 86400 then
+        perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
+    elsif not replay and (approval or effect = 'once') then
+        perform devart_private.refuse_argument(
+            'replay', 'cannot be false for a tool that needs approval or has the effect once');
+    elsif cardinality(nested_in) > 100 then
+        perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
@@ -55,42 +72,85 @@ begin
     v_call.tool := tool;
     v_call.arguments := arguments;
     v_call.digest := devart_private.tool_digest(v_call);
-    v_call.occurrence := occurrence;
+    v_call.asked_by := devart_private.asking_response(v_call);
+    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    if cardinality(nested_in) > 0 then
+        v_call.nested_in := array(
+            select case when c.id is null then left(n.key, 200)
+                else devart_private.tool_step_key(c) end
+            from unnest(nested_in) as n (key)
+            left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
+    end if;
     v_call.effect := case when approval then 'once' else effect end;
 
-    v_decision := devart_private.decide_tool_call(v_call, approval, true);
+    v_decision := devart_private.decide_tool_call(v_call, approval, jsonb_build_object(
+        'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
+        perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
+    end if;
     if v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(v_call, v_decision ->> 'verdict');
+        v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
     end if;
-    return query select d.* from jsonb_to_record(v_decision)
-        as d (verdict text, call_id uuid, result text, error text, approval_id uuid);
+    return query select d.*, v_call.occurrence from jsonb_to_record(v_decision)
+        as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
+end
+$$;
+
+-- Locks the task, and returns a call of its current attempt. Errors: those of lock_lease, P0002.
+create or replace function devart_private.own_tool_call(
+    p_task_id uuid, p_lease_token uuid, p_id uuid
+)
+returns devart.tool_calls language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_attempt int := devart_private.lock_lease(p_task_id, p_lease_token);
+    v_call devart.tool_calls;
+begin
+    select c.* into v_call from devart.tool_calls c
+    where c.id = p_id and c.task_id = p_task_id and c.attempt = v_attempt and c.server is null;
+    if not found then
+        perform devart_private.refuse_argument(
+            'call_id', format('This attempt has no tool call with the id %s.', p_id), 'P0002');
+    end if;
+    return v_call;
+end
+$$;
+
+-- Lets the task be suspended while this call runs, for a wait inside the tool.
+-- Errors: those of finish_tool_call.
+create or replace function devart.yield_tool_call(task_id uuid, lease_token uuid, call_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.own_tool_call(task_id, lease_token, call_id);
+    update devart.tool_calls c set yielded = true where c.id = call_id;
+    -- The next attempt must make the same call, or it would begin its wait again.
+    perform devart_private.commit_calls(task_id);
 end
 $$;
 
 -- Saves the outcome of a call that begin_tool_call let run: its result as JSON text, or its error.
+-- extra: JSON text that a replay returns beside them.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
+drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text);
 create or replace function devart.finish_tool_call(
-    task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null
+    task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
+    extra text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
-    v_attempt int := devart_private.lock_lease(task_id, lease_token);
-    v_call devart.tool_calls;
+    v_call devart.tool_calls := devart_private.own_tool_call(task_id, lease_token, call_id);
 begin
     perform devart_private.check_json_text('result', result);
-    select c.* into v_call from devart.tool_calls c
-    where c.id = call_id and c.task_id = task_id and c.attempt = v_attempt and c.server is null;
-    if not found then
-        perform devart_private.refuse_argument(
-            'call_id', format('This attempt has no tool call with the id %s.', call_id), 'P0002');
-    elsif v_call.outcome <> 'running' then
+    perform devart_private.check_json_text('extra', extra);
+    if v_call.outcome <> 'running' then
         return;
     elsif error is null then
         perform devart.complete_step(task_id, lease_token, devart_private.tool_step_key(v_call));
@@ -99,7 +159,7 @@ begin
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
-        error = left(error, 10000), finished_at = clock_timestamp()
+        error = left(error, 10000), extra = extra, finished_at = clock_timestamp()
     where c.id = call_id;
 end
 $$;

@@ -26,16 +26,11 @@ create or replace function devart_private.repeat_tool_call(
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_first devart.tool_calls;
 begin
     if p_previous.outcome = 'running' then
         return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
     elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
-        v_first := devart_private.last_tool_run(p_previous);
-        perform devart_private.write_tool_step(p_call, case v_first.outcome
-            when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status);
-        return devart_private.replay_tool_call(p_call, v_first);
+        return devart_private.reuse_tool_run(p_call, devart_private.last_tool_run(p_previous));
     end if;
     return null;
 end
@@ -125,7 +120,7 @@ begin
     v_call.agent_id := v_caller.agent_id;
     v_call.server := p_server;
     v_call.tool := left(p_tool, 128);
-    v_call.arguments := case when octet_length(p_arguments) <= 1048576 then p_arguments end;
+    v_call.arguments := case when octet_length(p_arguments) <= 8 << 20 then p_arguments end;
     v_call.effect := case v_tool.action when 'allow' then v_tool.effect else 'once' end;
     v_call.untrusted := v_tool.untrusted;
     v_problem := case
@@ -134,7 +129,7 @@ begin
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
             then 'it needs approval, and only a task can wait for that. Use a task''s token.'
-        when v_call.arguments is null then 'its arguments are larger than 1 MiB.' end;
+        when v_call.arguments is null then 'its arguments are larger than 8 MiB.' end;
     v_problem := coalesce(
         devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
         v_caller.refusal || '.', v_problem,
@@ -155,15 +150,20 @@ begin
     if p_task_id is not null then
         v_call.digest := devart_private.tool_digest(v_call);
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
+        v_call.asked_by := devart_private.asking_response(v_call);
         v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        if v_previous.id is null and not p_state @> '{"resumed": true}' then
+            v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+        end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
-            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', v_tool.replay));
+            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
+                'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
     end if;
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(
             'select devart_private.ask_about_tool_call(
-                 jsonb_populate_record(null::devart.tool_calls, $1), $1 ->> ''verdict'')',
+                 jsonb_populate_record(null::devart.tool_calls, $1), $1, null)',
             to_jsonb(v_call) || v_decision);
     elsif v_decision ->> 'verdict' <> 'run' then
         return v_decision;

@@ -19,6 +19,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if new.outcome <> 'running' and (tg_op = 'INSERT' or old.outcome = 'running')
+       and new.attempt is distinct from 0
        and devart_private.setting('outbox_topics') ? 'notify.trace' then
         perform devart_private.enqueue(
             'notify.trace', null, jsonb_build_object('kind', tg_argv[0], 'id', new.id));

@@ -358,7 +358,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.cost_report('{user,key,month,tag:a}')"),
     ("authenticated", "select devart.reads_shared_costs(), devart.shared_services()"),
     ("devart_agent", "select devart.my_budgets()"),
-    ("devart_agent", "select devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
+    ("devart_agent", "select devart.yield_tool_call('{message}', '{token}', c.call_id), devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
         from devart.begin_tool_call('{message}', '{token}', 't') c"),
     ("devart_agent", "select devart.append_task_logs('{message}', '{token}', array['line'])"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
@@ -458,6 +458,10 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart_private.agent_api_keys k
         where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
     ("service_role", "select devart.gateway_token(t.id, devart_private.unseal_lease_token(t.lease_token))
+        from devart.tasks t where t.title = 'calls a model'"),
+    ("devart_owner", "update devart.model_calls c set task_id = t.id, attempt = 1
+        from devart.tasks t where t.title = 'calls a model' and c.outcome = 'succeeded'"),
+    ("authenticated", "select devart.export_task('{message}'), devart.call_numbers(t.id), devart.fork_task(t.id, 1)
         from devart.tasks t where t.title = 'calls a model'"),
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
     ("authenticated", "select devart.test_model(m.id), devart.update_model_prices() from devart.models m"),

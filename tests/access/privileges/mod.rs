@@ -131,8 +131,10 @@ impl World {
              insert into devart.model_health select id from devart.models;
              insert into devart.gateways values (gen_random_uuid(), '{}', now());
              insert into devart.model_calls (
-                 id, task_id, agent_id, service_id, model_asked, model_used, route, streamed)
-             select id, id, agent_id, id, 'm', 'm', 'chat', false from devart.tasks where title = 'own';
+                 id, task_id, agent_id, service_id, model_asked, model_used, route, streamed,
+                 attempt, outcome)
+             select id, id, agent_id, id, 'm', 'm', 'chat', false, 1, 'succeeded'
+             from devart.tasks where title = 'own';
              insert into devart_private.model_bodies (call_id, day, known_messages)
              select id, current_date, 0 from devart.model_calls;
              insert into devart.gateway_keys (id, name, prefix, store_prompts)

@@ -1002,6 +1002,16 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.begin_tool_call('{own}', '{token}', 't')",
         "----+--+---",
     ),
+    ("select devart.fork_task('{own}', 1)", "--++----++-"),
+    ("select devart.export_task('{dead}')", "-+++----++-"),
+    (
+        "read: select from devart.call_numbers('{own}')",
+        "-++++--+++-",
+    ),
+    (
+        "select devart.yield_tool_call('{own}', '{token}', '{own}')",
+        "----+--+---",
+    ),
     (
         "select devart.finish_tool_call('{own}', '{token}', '{own}')",
         "----+--+---",

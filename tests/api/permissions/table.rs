@@ -422,6 +422,19 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "---+-------",
     ),
     ("DELETE", "/api/tool-rules/{tool_rule}", "", "---+-------"),
+    (
+        "POST",
+        "/api/tasks/{recorded}/fork",
+        r#"{"from_call": 1}"#,
+        "--++----++-",
+    ),
+    ("GET", "/api/tasks/{dead}/record", "", "-+++----++-"),
+    (
+        "POST",
+        "/api/tasks/{own}/tool-calls/{tool_call}/yield",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("GET", "/api/tool-calls", "", "-+++++++++-"),
     ("GET", "/api/tool-calls/{tool_call}", "", "-++++--+++-"),
     (

@@ -139,6 +139,12 @@ const SINGLE: &[(&str, &str)] = &[
          returning id::text",
     ),
     (
+        "{recorded}",
+        "insert into devart.model_calls (
+             task_id, attempt, model_asked, model_used, route, streamed, outcome)
+         values ($1, 1, 'm', 'm', 'chat', false, 'succeeded') returning task_id::text",
+    ),
+    (
         "{gateway_key}",
         "select devart.create_gateway_key($1::uuid::text, true) ->> 'id'",
     ),

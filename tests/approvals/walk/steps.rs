@@ -244,6 +244,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "update_service",
         ],
     ),
+    (
+        "creates its task as replay_task does, which is a step",
+        &["fork_task"],
+    ),
     ("only reads its task", &["gateway_token"]),
     (
         "make and end tasks of runs, as inserts and updates that are steps (workflows::)",
@@ -273,6 +277,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "fail_step",
             "finish_tool_call",
             "request_grant",
+            "yield_tool_call",
         ],
     ),
     (

@@ -48,6 +48,13 @@ const SENSIBLE: &[(&str, &str)] = &[
         "finish_tool_call.call_id",
         "(select id from devart.tool_calls where task_id = <own.id> limit 1)",
     ),
+    (
+        "yield_tool_call.call_id",
+        "(select id from devart.tool_calls where task_id = <own.id> limit 1)",
+    ),
+    ("finish_tool_call.extra", "'1'"),
+    ("fork_task.task_id", "<leased task.id>"),
+    ("fork_task.from_call", "1"),
     ("finish_tool_call.result", "'1'"),
     ("approve_budget.approval_id", "<budget request.id>"),
     // gateway keys

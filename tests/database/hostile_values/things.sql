@@ -168,3 +168,11 @@ insert into devart.model_calls (
     task_id, agent_id, service_id, model_asked, model_used, route, streamed, outcome)
 select t.id, t.agent_id, t.id, 'm', 'm', 'chat', false, 'refused'
 from devart.tasks t where t.status = 'IN_PROGRESS';
+with calls as (
+    insert into devart.model_calls (
+        task_id, attempt, model_asked, model_used, route, streamed, outcome)
+    select t.id, t.attempt, 'm', 'm', 'chat', false, 'succeeded'
+    from devart.tasks t where t.status = 'IN_PROGRESS' returning id
+)
+insert into devart_private.model_bodies (call_id, day, known_messages, response)
+select c.id, current_date, 0, '{}' from calls c;

@@ -98,3 +98,20 @@ async fn a_python_task_without_retries_survives_a_429_inside_a_tool() -> Result<
     assert_eq!(task.result, Some(json!("done")), "{output:?}");
     Ok(())
 }
+
+#[tokio::test]
+async fn the_retry_of_a_refused_request_does_not_get_an_earlier_response() -> Result<()> {
+    let world = World::start().await?;
+    let (_, client) = world.task().await?;
+    world.exhaust_limit(&client).await?;
+    chat(&client, "first").await?.expect(429);
+    world.pass_window().await?;
+    let retry = client
+        .request(Method::POST, CHAT)
+        .header("x-stainless-retry-count", "1");
+    crate::support::http::send(retry.json(&request(CHAT, "first")))
+        .await?
+        .expect(200);
+    assert_eq!(world.provider.served().calls, 2);
+    Ok(())
+}

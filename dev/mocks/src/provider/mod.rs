@@ -3,6 +3,7 @@
 
 mod quota;
 mod reply;
+mod reword;
 mod script;
 mod strict;
 mod tool_plan;

@@ -2,8 +2,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use devart_common::random;
 use serde_json::{Value, json};
 
+use super::reword;
 use super::script::{Script, last_message};
 use super::tool_plan::{self, Turn};
 
@@ -33,6 +35,8 @@ pub struct Reply {
     namespace: Option<Value>,
     /// Makes the id of each tool call in a conversation unique.
     earlier_calls: usize,
+    /// Sets this reply apart from all others. Empty without `mock:reword`.
+    mark: String,
     words: Vec<String>,
     is_capped: bool,
     input_tokens: u64,
@@ -41,7 +45,11 @@ pub struct Reply {
 
 impl Reply {
     pub fn to(request: &Value, format: Format, input_tokens: u64, script: Script) -> Self {
-        let (tool, text) = content(request, &script);
+        let (tool, mut text) = content(request, &script);
+        let mark = random::word(if script.rewords { 8 } else { 0 });
+        if script.rewords && tool.is_some() {
+            text = reword::arguments(text, &mark);
+        }
         let mut words: Vec<String> = text.split_inclusive(' ').map(str::to_owned).collect();
         let caps = ["max_tokens", "max_completion_tokens", "max_output_tokens"];
         let cap = caps.iter().find_map(|name| request[name].as_u64());
@@ -53,6 +61,7 @@ impl Reply {
             format,
             model: request["model"].clone(),
             earlier_calls: tool_plan::results(request),
+            mark,
             namespace: tool.as_ref().and_then(|it| it.2.clone()),
             tool: tool.map(|(name, ..)| name),
             words,
@@ -80,7 +89,8 @@ impl Reply {
                 let mut output = vec![self.item(&text)];
                 output.extend(vec![search; self.script.searches as usize]);
                 json!({
-                    "id": "resp_mock", "object": "response", "created_at": 0, "output": output,
+                    "id": format!("resp_mock{}", self.mark), "object": "response",
+                    "created_at": 0, "output": output,
                     "status": self.reason(), "error": null, "parallel_tool_calls": true,
                     "incomplete_details": self.is_capped.then(|| json!({"reason": "max_output_tokens"})),
                     "tool_choice": "auto", "tools": [],
@@ -128,7 +138,7 @@ impl Reply {
     }
 
     fn id(&self, prefix: &str) -> String {
-        format!("{prefix}_mock{}", self.earlier_calls)
+        format!("{prefix}_mock{}{}", self.earlier_calls, self.mark)
     }
 
     fn reason(&self) -> &'static str {

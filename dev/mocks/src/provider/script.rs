@@ -26,6 +26,8 @@ pub struct Script {
     pub is_cut: bool,
     /// `mock:strict`: refuse what real providers refuse.
     pub is_strict: bool,
+    /// `mock:reword`, in any message: ids and the free text of tool calls differ in each reply.
+    pub rewords: bool,
     /// `mock:no-usage`
     pub omits_usage: bool,
     /// `mock:cached=N`, `mock:cache-write=N`: so many of the input tokens.
@@ -38,6 +40,11 @@ pub struct Script {
 impl Script {
     pub fn of(request: &Value) -> Self {
         let mut text = request["model"].as_str().unwrap_or_default().to_owned();
+        let mut whole = text.clone();
+        push_text(
+            &mut whole,
+            request.get("messages").unwrap_or(&request["input"]),
+        );
         push_text(&mut text, last_message(request));
         let (text, say) = match text.split_once("mock:say=") {
             Some((before, say)) => (before, Some(say.to_owned())),
@@ -60,6 +67,7 @@ impl Script {
             status: number("status").and_then(|it| u16::try_from(it).ok()?.try_into().ok()),
             is_cut: text.contains("mock:cut"),
             is_strict: text.contains("mock:strict"),
+            rewords: whole.contains("mock:reword"),
             omits_usage: text.contains("mock:no-usage"),
             cached: number("cached").unwrap_or(0),
             cache_write: number("cache-write").unwrap_or(0),

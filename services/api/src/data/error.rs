@@ -71,7 +71,7 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
         "42501"
             if matches!(
                 subject.argument.as_deref(),
-                Some("scope" | "all_projects" | "key_id" | "application")
+                Some("scope" | "all_projects" | "key_id" | "application" | "prompt_role")
             ) =>
         {
             ApiError::forbidden(message)

@@ -33,6 +33,7 @@ pub mod people;
 pub mod prices;
 pub mod projects;
 pub mod rate_limits;
+pub mod records;
 pub mod runs;
 pub mod sandboxes;
 pub mod saved_views;

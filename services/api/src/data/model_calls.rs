@@ -14,7 +14,7 @@ macro_rules! call_columns {
          replay_of, usage, reasoning_tokens, cost_usd, estimated, partly_priced, output_cap,
          cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
          (select k.name from devart.gateway_keys k where k.id = c.key_id) as key, tags,
-         deployment_id, provider"
+         deployment_id, provider, request_changes, number"
     };
 }
 
@@ -23,6 +23,7 @@ const GET: &str = concat!(
     call_columns!(),
     ", b.request, b.response, coalesce(b.known_messages, 0) as known_messages
      from devart.model_calls c left join lateral devart.model_call_bodies(c.id) b on true
+     left join lateral devart.call_numbers(c.task_id) n on n.call_id = c.id
      where c.id = $1"
 );
 
@@ -43,8 +44,17 @@ pub async fn list(
     let mut query = QueryBuilder::<Postgres>::new(concat!(
         "select ",
         call_columns!(),
-        " from devart.model_calls c where true"
+        " from devart.model_calls c "
     ));
+    match filter.task_id {
+        Some(task_id) => query
+            .push("left join devart.call_numbers(")
+            .push_bind(task_id)
+            .push(") n on n.call_id = c.id"),
+        None => query.push("cross join (select null::int as number) n"),
+    };
+    // A fork's inherited calls appear when it replays them.
+    query.push(" where attempt is distinct from 0");
     for (condition, id) in [
         (" and task_id = ", filter.task_id),
         (" and agent_id = ", filter.agent_id),

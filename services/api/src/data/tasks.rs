@@ -79,6 +79,12 @@ pub const REPLAY: &str = concat!(
     " from devart.replay_task($1, $2, $3)"
 );
 
+pub const FORK: &str = concat!(
+    "select ",
+    task_columns!(),
+    " from devart.fork_task($1, $2, $3)"
+);
+
 const UNFLAG: &str = concat!(
     "select ",
     task_columns!(),
@@ -298,7 +304,7 @@ mod tests {
     #[test]
     fn the_lease_token_is_never_selected() {
         for statement in [
-            CREATE, UPDATE, CANCEL, RETRY, TRUST, REPLAY, UNFLAG, GET, ALL,
+            CREATE, UPDATE, CANCEL, RETRY, TRUST, REPLAY, FORK, UNFLAG, GET, ALL,
         ] {
             assert!(!statement.contains("lease_token"));
         }

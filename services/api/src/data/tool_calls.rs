@@ -52,6 +52,8 @@ pub async fn list(
         Some(task_id) => query.push(" where task_id = ").push_bind(task_id),
         None => query.push(" where true"),
     };
+    // A fork's inherited calls appear when it replays them.
+    query.push(" and attempt is distinct from 0");
     page(db, query, filter.cursor, limit).await
 }
 
@@ -64,16 +66,22 @@ pub async fn begin(
     task_id: Uuid,
     call: &NewToolCall,
 ) -> sqlx::Result<ToolCallPermit> {
-    sqlx::query_as("select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7)")
-        .bind(task_id)
-        .bind(call.lease_token)
-        .bind(&call.tool)
-        .bind(&call.arguments)
-        .bind(call.occurrence)
-        .bind(call.effect.as_str())
-        .bind(call.approval)
-        .fetch_one(db)
-        .await
+    sqlx::query_as(
+        "select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)",
+    )
+    .bind(task_id)
+    .bind(call.lease_token)
+    .bind(&call.tool)
+    .bind(&call.arguments)
+    .bind(call.occurrence)
+    .bind(call.effect.as_str())
+    .bind(call.approval)
+    .bind(call.wait)
+    .bind(call.replay)
+    .bind(&call.within)
+    .bind(&call.replayed_steps)
+    .fetch_one(db)
+    .await
 }
 
 pub async fn finish(
@@ -82,12 +90,28 @@ pub async fn finish(
     call_id: Uuid,
     end: &ToolCallEnd,
 ) -> sqlx::Result<()> {
-    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5)")
+    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5, $6)")
         .bind(task_id)
         .bind(end.lease_token)
         .bind(call_id)
         .bind(&end.result)
         .bind(end.error.as_ref().map(|text| &text.0))
+        .bind(&end.extra)
+        .execute(db)
+        .await
+        .map(drop)
+}
+
+pub async fn yield_call(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    call_id: Uuid,
+    lease_token: Uuid,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart.yield_tool_call($1, $2, $3)")
+        .bind(task_id)
+        .bind(lease_token)
+        .bind(call_id)
         .execute(db)
         .await
         .map(drop)

@@ -36,6 +36,7 @@ pub mod project;
 pub mod published_key;
 mod published_schema;
 pub mod rate_limit;
+pub mod record;
 pub mod run;
 pub mod sandbox;
 pub mod saved_view;

@@ -64,6 +64,11 @@ pub struct ModelCall {
     /// An earlier call's stored response was returned, for free.
     pub replayed: bool,
     pub replay_of: Option<Uuid>,
+    /// What had changed in a request that was replayed nevertheless, such as "the system prompt".
+    pub request_changes: Option<String>,
+    /// Its number among the task's successful calls; a replay has its original's. A list has it
+    /// only with `task_id`.
+    pub number: Option<i32>,
     /// Disjoint units, such as `input_token`, `cached_input_token` and `output_token`.
     #[schema(value_type = Option<std::collections::BTreeMap<String, u64>>)]
     pub usage: Option<Value>,

@@ -10,8 +10,8 @@ use super::json::StorableText;
 use super::scalar::{Timestamp, Usd};
 use super::step::StepEffect;
 
-/// Room for 1 MiB of JSON text that is escaped again as a string.
-const BODY_MEBIBYTES: usize = 4;
+/// Room for two JSON texts of 8 MiB that are escaped again as strings.
+const BODY_MEBIBYTES: usize = 33;
 
 /// A call of a function tool that an agent is about to make.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -20,7 +20,7 @@ pub struct NewToolCall {
     pub lease_token: Uuid,
     #[schema(max_length = 128)]
     pub tool: String,
-    /// The JSON text of an object, with sorted keys and no spaces; at most 1 MiB.
+    /// The JSON text of an object, with sorted keys and no spaces; at most 8 MiB.
     pub arguments: String,
     /// The call's number among this attempt's calls with the same tool and arguments.
     #[schema(minimum = 1)]
@@ -30,6 +30,16 @@ pub struct NewToolCall {
     /// Whether a user must approve the call. Implies the effect `once`.
     #[serde(default)]
     pub approval: bool,
+    /// The seconds to wait in place for an approval. Any value, even 0, allows the verdict
+    /// `pending`.
+    #[schema(minimum = 0, maximum = 86400)]
+    pub wait: Option<i32>,
+    /// With false, the tool runs in every attempt.
+    pub replay: Option<bool>,
+    /// The keys of the enclosing steps, and the ids of the enclosing tool calls.
+    pub within: Option<Vec<String>>,
+    /// The keys of the steps that this attempt has replayed.
+    pub replayed_steps: Option<Vec<String>>,
 }
 
 impl Validate for NewToolCall {
@@ -41,12 +51,18 @@ impl Validate for NewToolCall {
 pub struct ToolCallPermit {
     /// `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
     /// give `error` to the model. `busy`: repeat the request when the task's other steps have
-    /// finished. `waiting`: the task awaits approval, and the lease has ended.
+    /// finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
+    /// the lease has ended, and the task awaits approval or has failed with `error`.
     pub verdict: String,
     pub call_id: Option<Uuid>,
     pub result: Option<String>,
     pub error: Option<String>,
     pub approval_id: Option<Uuid>,
+    /// The call's number among the identical calls of all attempts.
+    #[sqlx(rename = "task_occurrence")]
+    pub occurrence: i32,
+    /// The `extra` that was saved with a replayed outcome.
+    pub extra: Option<String>,
 }
 
 /// The result or error of a function tool.
@@ -54,16 +70,27 @@ pub struct ToolCallPermit {
 #[serde(deny_unknown_fields)]
 pub struct ToolCallEnd {
     pub lease_token: Uuid,
-    /// JSON text, at most 1 MiB. A replay returns it unchanged.
+    /// JSON text, at most 8 MiB. A replay returns it unchanged.
     pub result: Option<String>,
     /// Cut at 10,000 characters.
     #[schema(value_type = Option<String>)]
     pub error: Option<StorableText>,
+    /// JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged.
+    pub extra: Option<String>,
 }
 
 impl Validate for ToolCallEnd {
     const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
 }
+
+/// The lease under which a tool call runs.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ToolCallYield {
+    pub lease_token: Uuid,
+}
+
+impl Validate for ToolCallYield {}
 
 /// How a tool call ended.
 #[derive(Debug, Clone, Copy, Serialize, sqlx::Type, ToSchema)]
@@ -75,7 +102,7 @@ pub enum ToolCallOutcome {
     Failed,
     /// It was interrupted, and may have run.
     Unknown,
-    /// It suspended the task for approval. A later attempt makes the call again.
+    /// It asked for approval. The call after the decision has a record of its own.
     Waiting,
     /// An approver rejected it, or the request expired.
     Rejected,

@@ -97,7 +97,7 @@ async fn messages(session: Session, Id(id): Id) -> ApiResult<Json<TaskMessages>>
 /// Run a task again
 ///
 /// Creates a new task that refers to this one, with the same or a new payload. It has no run or
-/// parent.
+/// parent. It pays for every model call again, and repeats every effect.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/replay", tag = "tasks", params(("id" = Uuid, Path)),
     request_body = Replay, responses((status = 201, body = Task), Problems),

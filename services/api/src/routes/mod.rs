@@ -32,6 +32,7 @@ pub mod projects;
 pub mod published_keys;
 pub mod rate_limits;
 pub mod realtime;
+pub mod records;
 pub mod runs;
 pub mod sandboxes;
 pub mod saved_views;

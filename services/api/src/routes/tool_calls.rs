@@ -12,7 +12,9 @@ use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{CallId, Id, UrlQuery};
-use crate::model::tool_call::{NewToolCall, ToolCall, ToolCallEnd, ToolCallFilter, ToolCallPermit};
+use crate::model::tool_call::{
+    NewToolCall, ToolCall, ToolCallEnd, ToolCallFilter, ToolCallPermit, ToolCallYield,
+};
 use crate::openapi::{Problems, Stopped};
 use crate::state::AppState;
 
@@ -22,6 +24,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(get))
         .routes(routes!(begin))
         .routes(routes!(finish))
+        .routes(routes!(yield_call))
 }
 
 /// List tool calls
@@ -83,6 +86,27 @@ async fn finish(
     change
         .run(async |db, end| {
             data::tool_calls::finish(db, id, call_id, &end).await?;
+            Ok(Reply::no_content())
+        })
+        .await
+}
+
+/// Allow a wait inside a tool call
+///
+/// The task can then be suspended while the call runs. The next attempt treats it as interrupted.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/tool-calls/{call_id}/yield", tag = "agent work",
+    params(("id" = Uuid, Path), ("call_id" = Uuid, Path)), request_body = ToolCallYield,
+    responses((status = 204, description = "Allowed"), Problems),
+)]
+async fn yield_call(
+    Id(id): Id,
+    CallId(call_id): CallId,
+    change: Change<ToolCallYield>,
+) -> ApiResult<Response> {
+    change
+        .run(async |db, lease| {
+            data::tool_calls::yield_call(db, id, call_id, lease.lease_token).await?;
             Ok(Reply::no_content())
         })
         .await

@@ -51,8 +51,14 @@ pub fn one_line(text: &str) -> String {
 
 /// JSON for people, which programs read as what it was.
 pub fn json(value: &serde_json::Value) -> String {
+    json_text(&format!("{value:#}"))
+}
+
+/// As [`json`], for text whose members must keep their order.
+pub fn json_text(text: &str) -> String {
     let mut shown = String::new();
-    for character in format!("{value:#}").chars() {
+    // In valid JSON, these two occur only between values.
+    for character in text.chars().filter(|it| !matches!(it, '\t' | '\r')) {
         match character != '\n' && is_hidden(character) {
             true => {
                 let mut units = [0; 2];

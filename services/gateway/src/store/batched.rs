@@ -14,7 +14,7 @@ use crate::chain::Chain;
 use crate::conversation::Conversation;
 use crate::ending::Ending;
 use crate::incoming::Call;
-use crate::request::ModelRequest;
+use crate::request::{Identity, ModelRequest};
 
 const BEGIN: &str = "select devart_private.begin_model_calls($1, $2, $3)";
 const FINISH: &str = "select devart_private.finish_model_calls($1, $2, $3, $4, $5, $6, $7, $8)";
@@ -31,16 +31,17 @@ pub struct Begin {
 
 impl Begin {
     /// An element of `p_requests`.
-    pub fn request(call: &Call, digest: Option<Uuid>, conversation: &Conversation) -> Value {
+    pub fn request(call: &Call, identity: Option<&Identity>, conversation: &Conversation) -> Value {
         let (caller, request) = (&call.caller, &call.request);
         json!({
             "task_id": caller.task_id, "key_id": caller.key_id,
             "secret": format!("\\x{}", hex::encode(caller.secret)),
             "model": request.model, "route": request.route.name(), "streamed": request.streamed,
-            "digest": digest, "input_unit": request.input_unit,
+            "digest": identity.map(|it| it.digest), "input_unit": request.input_unit,
             "input_tokens": request.held_input_tokens(), "least_output": request.least_output,
             "most_output": request.cap, "choices": request.choices, "tiers": request.tiers(),
             "tags": call.tags, "conversation": conversation,
+            "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         })
     }
 }

@@ -23,7 +23,7 @@ use crate::error::GatewayError;
 use crate::incoming::Call;
 use crate::providers::Providers;
 use crate::refusal::Refusal;
-use crate::request::ModelRequest;
+use crate::request::{Identity, ModelRequest};
 
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
@@ -135,10 +135,10 @@ impl Store {
     pub async fn begin_in_batch(
         &self,
         call: &Call,
-        digest: Option<Uuid>,
+        identity: Option<&Identity>,
         conversation: &Conversation,
     ) -> Result<Option<Verdict>, SharedError> {
-        let request = Begin::request(call, digest, conversation);
+        let request = Begin::request(call, identity, conversation);
         let answer = self.admissions.together(request).await?;
         Ok(answer.as_ref().map(Verdict::read).transpose()?)
     }
@@ -147,7 +147,7 @@ impl Store {
     pub async fn begin(
         &self,
         call: &Call,
-        digest: Option<Uuid>,
+        identity: Option<&Identity>,
         conversation: &Conversation,
         failed: &[Uuid],
         may_wait: bool,
@@ -156,6 +156,7 @@ impl Store {
         let options = json!({
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
             "tags": call.tags, "conversation": conversation,
+            "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         });
         let answer: Value = sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)
@@ -164,7 +165,7 @@ impl Store {
             .bind(&request.model)
             .bind(request.route.name())
             .bind(request.streamed)
-            .bind(digest)
+            .bind(identity.map(|it| it.digest))
             .bind(request.input_unit)
             .bind(request.held_input_tokens().cast_signed())
             .bind(request.least_output.cast_signed())

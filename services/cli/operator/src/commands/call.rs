@@ -46,8 +46,10 @@ const FIELDS: &[Column] = &[
     ("tags", "tags"),
     ("task", "task_id"),
     ("attempt", "attempt"),
+    ("number", "number"),
     ("outcome", "outcome"),
     ("replay of", "replay_of"),
+    ("changed", "request_changes"),
     ("status", "status_code"),
     ("error", "error"),
     ("usage", "usage"),
@@ -117,7 +119,11 @@ async fn list(remote: &Remote, options: List) -> Result<()> {
             call["outcome"] = "replayed".into();
         }
     }
-    options.format.list(calls, COLUMNS, "No calls.");
+    let mut columns = COLUMNS.to_vec();
+    if options.task.is_some() {
+        columns.insert(columns.len() - 1, ("CALL", "number"));
+    }
+    options.format.list(calls, &columns, "No calls.");
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! `devart task`: create, inspect, cancel and retry tasks.
 
 mod logs;
+mod record;
 
 use std::path::PathBuf;
 
@@ -76,6 +77,10 @@ pub enum Task {
     },
     /// Print a task's log
     Logs(logs::Logs),
+    /// Create a task that replays this one up to a model call, and print its id
+    Fork(record::Fork),
+    /// Write a task's model calls, tool calls and steps as JSON, for tests
+    Export(record::Export),
 }
 
 /// A new task.
@@ -170,6 +175,8 @@ pub async fn run(command: Task) -> Result<()> {
         Task::Cancel { id, reason } => change(&id, "cancel", json!({"reason": reason})).await,
         Task::Retry { id } => change(&id, "retry", json!({})).await,
         Task::Logs(it) => logs::run(&it).await,
+        Task::Fork(it) => record::fork(&it).await,
+        Task::Export(it) => record::export(&it).await,
     }
 }
 

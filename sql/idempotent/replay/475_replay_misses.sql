@@ -32,17 +32,20 @@ begin
     if v_old is null or v_new is null then
         return 'the request changed.';
     elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
-        select min(m.n) - 1 into v_index
+        select m.n - 1 into v_index
         from rows from (
             pg_catalog.jsonb_array_elements(v_old -> v_list),
             pg_catalog.jsonb_array_elements(v_new -> v_list)
         ) with ordinality as m (earlier, later, n)
-        where m.earlier is distinct from m.later;
+        where m.earlier is distinct from m.later
+        -- The system prompt is the cause only if nothing else has changed.
+        order by m.later ->> 'role' in ('system', 'developer') is true, m.n limit 1;
     end if;
     if v_index is null then
-        select left(min(k), 100) into v_name from jsonb_object_keys(v_old || v_new) k
+        select left(k, 100) into v_name from jsonb_object_keys(v_old || v_new) k
         where v_old -> k is distinct from v_new -> k
-          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key');
+          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key')
+        order by k in ('system', 'instructions'), k limit 1;
         return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
     elsif v_old -> v_list -> v_index is null then
         return null;
@@ -80,7 +83,7 @@ set search_path = pg_catalog, pg_temp as $$
             select from answered r where r.attempt = a.attempt and r.paid_id = e.paid_id)
         order by a.attempt desc, a.n, e.attempt desc limit 5
     ), explained as materialized (
-        select m.attempt, m.id, m.n, case
+        select m.attempt, m.id, coalesce(k.number, m.n) as n, case
             when m.request_digest <> o.request_digest
                 then devart_private.first_difference(o.id, m.id)
             when not exists (select from devart_private.model_bodies b where b.call_id = o.id)
@@ -88,6 +91,7 @@ set search_path = pg_catalog, pg_temp as $$
             else 'responses are not replayed after a reported failure or a manual retry.'
             end as cause
         from misses m join devart.model_calls o on o.id = m.paid_id
+        left join devart.call_numbers(p_task_id) k on k.call_id = o.id
     )
     select jsonb_agg(jsonb_build_object('attempt', x.attempt, 'call_id', x.id, 'explanation',
         format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))

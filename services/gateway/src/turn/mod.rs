@@ -1,0 +1,200 @@
+//! A call's place in its conversation, by which the database recognizes a changed request
+//! (`sql/idempotent/replay`). These digests are stored, so their inputs must not change.
+
+mod items;
+
+use serde::Serialize;
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use self::items::Item;
+use crate::endpoint::Endpoint;
+
+/// In characters, as for a function tool.
+const LONGEST_NAME: usize = 128;
+
+/// A request's part of `model_calls.turn`.
+#[derive(Debug, Default, Serialize)]
+pub struct Turn {
+    /// The tool calls that it answers, or else its last user message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<String>,
+    /// The id of a tool call that it answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    answers: Option<String>,
+    /// The id of its latest tool call or stored response, unless it starts that turn over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    continues: Option<String>,
+    /// For a new turn, the item before each copy of its user message. "Send it" is another request
+    /// after another draft.
+    after: Vec<String>,
+    /// The format that a text must have.
+    format: String,
+    /// These three only explain what has changed.
+    system: String,
+    tools: String,
+    results: String,
+    /// The names of its tools, which are not stored.
+    #[serde(skip)]
+    pub offered: Vec<String>,
+}
+
+/// A response's part of `model_calls.turn`.
+#[derive(Debug, Default, Serialize)]
+pub struct Reply {
+    /// The ids by which a later request can refer to it.
+    ids: Vec<String>,
+    /// The tool of each call.
+    calls: Vec<String>,
+}
+
+impl Turn {
+    /// `tools`: the request's member of that name as JSON text, which is often most of it.
+    pub fn of(route: Endpoint, request: &Value, tools: &str) -> Self {
+        let mut all = Vec::new();
+        items::read(&request[route.conversation_member()], &mut all);
+        let (system, items): (Vec<_>, Vec<_>) = all
+            .into_iter()
+            .partition(|it| matches!(it, Item::System(_)));
+        let format = [
+            "/response_format",
+            "/text/format",
+            "/output_config/format",
+            "/n",
+        ];
+        let mut turn = Self {
+            system: key(&(&request["system"], &request["instructions"], keys(&system))),
+            tools: digest(tools.as_bytes()),
+            format: key(&format.map(|it| request.pointer(it).unwrap_or(&Value::Null))),
+            ..Self::default()
+        };
+        let choice = &request["tool_choice"];
+        if choice != "none" && choice["type"] != "none" {
+            let names = items::tool_names(&request["tools"]);
+            turn.offered = names.into_iter().map(storable).collect();
+        }
+        let is_reply = |it: &Item| matches!(it, Item::Text(_) | Item::Call(_));
+        let (earlier, tail) =
+            items.split_at(items.iter().rposition(is_reply).map_or(0, |it| it + 1));
+        if tail.iter().any(|it| matches!(it, Item::Result { .. })) {
+            turn.answer(earlier, tail);
+        } else if let Some(last @ Item::Text(parts)) = earlier.last()
+            && !turn.offered.is_empty()
+            && let Some(id) = parts.iter().find_map(|it| quoted_call_id(it.as_str()?))
+        {
+            turn.position = Some(key(&keys([last])));
+            turn.answers = Some(key(&id));
+            turn.continues = turn.answers.clone();
+            turn.results = key(&keys(tail));
+        } else {
+            turn.begin(&items, request);
+        }
+        turn
+    }
+
+    /// The request ends with results of tools, and perhaps with user messages after them.
+    fn answer(&mut self, earlier: &[Item], tail: &[Item]) {
+        let (mut ids, mut outputs, mut added) = (Vec::new(), Vec::new(), Vec::new());
+        for item in tail {
+            match item {
+                Item::Result { id, output } => {
+                    ids.push(*id);
+                    outputs.push(*output);
+                }
+                // Session memory adds the task's prompt again in each attempt.
+                _ if earlier.contains(item) => (),
+                _ => added.push(item),
+            }
+        }
+        ids.sort_unstable();
+        let is_answered =
+            |it: &&Item| matches!(it, Item::Call(call) if ids.binary_search(&call.id).is_ok());
+        let calls = keys(earlier.iter().filter(is_answered));
+        self.position = Some(key(&(&ids, calls, keys(added))));
+        self.answers = Some(key(&ids[0]));
+        self.continues = self.answers.clone().filter(|_| ids.len() == tail.len());
+        self.results = key(&outputs);
+    }
+
+    /// The request begins a turn.
+    fn begin(&mut self, items: &[Item], request: &Value) {
+        let Some(at) = items.iter().rposition(|it| matches!(it, Item::User(_))) else {
+            return;
+        };
+        let stored = &request["previous_response_id"];
+        let variables = &request["prompt"]["variables"];
+        self.position = Some(key(&(keys(&items[at..]), stored, variables)));
+        let copies = items.windows(2).filter(|pair| pair[1] == items[at]);
+        self.after = keys(copies.map(|pair| &pair[0]));
+        let earlier = &items[..at];
+        self.continues = stored.as_str().map(|it| key(&it));
+        if matches!(earlier.last(), Some(Item::Text(_))) && !earlier.contains(&items[at]) {
+            self.continues = earlier.iter().rev().find_map(|it| match it {
+                Item::Call(call) => Some(key(&call.id)),
+                _ => None,
+            });
+        }
+    }
+}
+
+impl Reply {
+    /// `response` is in the route's non-streamed format.
+    pub fn of(route: Endpoint, response: &Value) -> Self {
+        let (mut reply, mut all) = (Self::default(), Vec::new());
+        match route {
+            Endpoint::Chat => {
+                for choice in items::list(&response["choices"]) {
+                    items::read(&choice["message"], &mut all);
+                }
+            }
+            Endpoint::Responses => {
+                reply.ids.push(key(&response["id"]));
+                items::read(&response["output"], &mut all);
+            }
+            _ => items::read(response, &mut all),
+        }
+        for item in all {
+            if let Item::Call(call) = item {
+                reply.ids.push(key(&call.id));
+                reply.calls.push(storable(call.name));
+            }
+        }
+        reply
+    }
+}
+
+/// The id of a tool call that a framework has written as text, as smolagents does:
+/// `[{'id': 'call_1', 'type': 'function', ...`.
+fn quoted_call_id(text: &str) -> Option<&str> {
+    let quoted: Vec<&str> = text.split(['\'', '"']).collect();
+    let is_id = |it: &&[&str]| it[0] == "id" && it[1].trim() == ":";
+    let id = quoted.windows(3).find(is_id)?[2];
+    (quoted.contains(&"function") || quoted.contains(&"arguments")).then_some(id)
+}
+
+fn keys<'a>(items: impl IntoIterator<Item = &'a Item<'a>>) -> Vec<String> {
+    let of = |item: &Item| match item {
+        Item::System(parts) | Item::User(parts) | Item::Text(parts) => key(parts),
+        Item::Result { id, .. } => key(id),
+        Item::Call(call) => {
+            let parsed = call.arguments.as_str().map(serde_json::from_str::<Value>);
+            let parsed = parsed.and_then(Result::ok);
+            key(&(call.name, parsed.as_ref().unwrap_or(call.arguments)))
+        }
+    };
+    items.into_iter().map(of).collect()
+}
+
+fn key(value: &impl Serialize) -> String {
+    digest(&serde_json::to_vec(value).unwrap_or_default())
+}
+
+/// 64 bits, since digests are compared only within one task.
+fn digest(bytes: &[u8]) -> String {
+    hex::encode(&Sha256::digest(bytes)[..8])
+}
+
+fn storable(name: &str) -> String {
+    let printable = name.chars().filter(|it| *it != '\0');
+    printable.take(LONGEST_NAME).collect()
+}

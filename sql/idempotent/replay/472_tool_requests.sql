@@ -1,0 +1,203 @@
+-- Asking a user about a tool call: waiting in place, suspending the task, or failing a task whose
+-- approvals make no progress.
+
+-- How many decisions in a row were about calls that the next attempt did not make again. A call of
+-- the same response that has not arrived yet does not count. Without model calls that cannot be
+-- told, so those count only if the client can wait in place, which gives them time to arrive.
+create or replace function devart_private.unused_approvals(
+    p_call devart.tool_calls, p_can_wait boolean
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        with decided as (
+            select w.created_at, w.asked_by, w.tool, w.attempt,
+                a.consumed_at is not null or exists (
+                    select from devart.tool_calls c
+                    where c.task_id = w.task_id and c.digest = w.digest
+                      and c.occurrence = w.occurrence and c.created_at > w.created_at
+                ) or (w.digest, w.occurrence) = (p_call.digest, p_call.occurrence) as is_used
+            from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
+            where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
+              and a.decision is not null
+              and not (a.detail ? 'repeats' and a.decision in ('approve', 'reject'))
+              and devart_private.is_same_life(w.task_id, a.created_at)
+        ), unused as (
+            select d.* from decided d
+            where d.attempt < p_call.attempt
+              and d.created_at > all (select u.created_at from decided u where u.is_used)
+        ), calls as (
+            select coalesce(c.replay_of, c.id) as id, c.replayed, c.turn, c.created_at
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+              and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
+        )
+        select count(*) from unused u
+        where case when exists (select from calls c where c.id = u.asked_by)
+            then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
+                select count(*) from unused o
+                where o.tool = u.tool and o.asked_by in (select c.id from calls c))
+            else exists (select from calls c where not c.replayed)
+                or p_can_wait and u.asked_by is null and u.tool = p_call.tool end);
+end
+$$;
+
+create or replace function devart_private.fail_without_progress(
+    p_call devart.tool_calls, p_lease_token uuid
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_error text := format(
+        'Two approvals went unused, because each attempt calls %s with other arguments. %s',
+        devart_private.tool_name(p_call),
+        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
+            'Generate values that vary inside the tool, and start every attempt with the same '
+            'conversation.'));
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        v_error);
+end
+$$;
+
+-- The request for a call, with what the same tool has already done in this task.
+create or replace function devart_private.described_tool_request(
+    p_call devart.tool_calls, p_repeats jsonb
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals := devart_private.tool_approval_request(p_call);
+    v_runs uuid[] := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
+          and c.server is not distinct from p_call.server
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by c.created_at);
+    v_times text := case cardinality(v_runs)
+        when 1 then 'once' else cardinality(v_runs) || ' times' end;
+begin
+    if v_runs = '{}' then
+        return v_request;
+    end if;
+    v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
+        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_repeats));
+    v_request.summary := case when p_repeats is null
+        then format('%s, which was already called %s in this task', v_request.summary, v_times)
+        else format(
+            'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
+            'the earlier result.', v_request.detail ->> 'tool') end;
+    return v_request;
+end
+$$;
+
+-- Withdraws the request for which an attempt of this task waited in place. With p_key, only if it
+-- is about that call.
+create or replace function devart_private.withdraw_tool_request(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and a.key = coalesce(p_key, a.key);
+end
+$$;
+
+-- Withdraws the requests of tasks that ended while they waited in place.
+create or replace function devart_private.withdraw_ended_requests()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.id = any (array(
+        select p.id from devart.approvals p
+        where p.status = 'PENDING' and p.detail ? 'waits_until'
+          and not devart_private.approval_is_current_action(p)
+        limit 1000 for update skip locked));
+end
+$$;
+
+-- Until when a call waits in place, or null. The attempt keeps a fifth of its timeout for its work.
+create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
+returns timestamptz language sql
+set search_path = pg_catalog, pg_temp as $$
+    select w.until from least(
+        clock_timestamp() + make_interval(secs => p_seconds),
+        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
+    where p_seconds > 0 and w.until > clock_timestamp()
+$$;
+
+-- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
+-- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
+-- or busy while other steps of the attempt run, whose results would be lost.
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
+create or replace function devart_private.ask_about_tool_call(
+    p_call devart.tool_calls, p_decision jsonb, p_wait int
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
+    v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
+    v_key text := devart_private.tool_step_key(p_call);
+    v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
+    v_request devart.approvals;
+    v_unused int := 0;
+    v_until timestamptz;
+begin
+    -- A task has one pending request at a time: this call's, or that of a parallel call.
+    select a.* into v_request from devart.approvals a
+    where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (a.key = v_key or (a.detail -> 'attempt')::int = p_call.attempt)
+      and devart_private.is_same_life(p_call.task_id, a.created_at);
+    if found then
+        v_until := v_request.detail ->> 'waits_until';
+        if v_until > clock_timestamp() and p_wait is not null then
+            update devart.approvals a
+            set detail = a.detail || jsonb_build_object('attempt', p_call.attempt)
+            where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_call.attempt;
+            return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
+        elsif v_is_busy then
+            return '{"verdict": "busy"}';
+        end if;
+        perform devart_private.await_approval(v_request, v_lease_token);
+        return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+    end if;
+
+    if p_decision ->> 'verdict' = 'ask' then
+        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
+        v_until := devart_private.in_place_until(v_task, case
+            when v_unused = 0 then p_wait
+            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
+    end if;
+    if v_until is null and v_is_busy then
+        return '{"verdict": "busy"}';
+    elsif v_unused > 1 then
+        return devart_private.fail_without_progress(p_call, v_lease_token);
+    end if;
+    p_call.id := devart.uuid_v7();
+    p_call.effect := 'once';
+    v_request := devart_private.described_tool_request(p_call, p_decision -> 'repeats');
+    if p_decision ->> 'verdict' = 'ask_again' then
+        p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
+        update devart.approvals a
+        set detail = a.detail || v_request.detail, summary = format(
+            'The outcome of a call of %s is unknown. Run it again?', v_request.detail ->> 'tool')
+        where a.id = p_call.approval_id;
+    else
+        if v_until is not null then
+            v_request.detail := v_request.detail
+                || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
+        end if;
+        p_call.approval_id := (devart_private.ask_for_action(
+            v_request, v_lease_token, make_interval(
+                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+    end if;
+    return devart_private.record_tool_call(
+        p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
+end
+$$;

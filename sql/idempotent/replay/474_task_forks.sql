@@ -1,0 +1,138 @@
+-- Forks of tasks. A fork inherits a part of the original's record as its attempt 0, and replays it
+-- by the usual rules.
+
+-- Copies a tool call into a fork, unless the fork has that call already.
+create or replace function devart_private.inherit_tool_call(
+    p_fork_id uuid, p_call devart.tool_calls
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (
+        select from devart.tool_calls c
+        where c.task_id = p_fork_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.outcome not in ('waiting', 'refused')
+    ) then
+        return;
+    end if;
+    insert into devart.task_steps (
+        task_id, key, effect, status, attempt, trust, repository, started_at, finished_at)
+    select p_fork_id, s.key, s.effect,
+        case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status,
+        0, s.trust, s.repository, now(), now()
+    from devart.task_steps s
+    where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
+    on conflict do nothing;
+    p_call.id := devart.uuid_v7();
+    p_call.task_id := p_fork_id;
+    p_call.attempt := 0;
+    p_call.retry_count := 0;
+    p_call.replay_of := null;
+    p_call.cost_usd := null;
+    p_call.abandoned := false;
+    insert into devart.tool_calls values (p_call.*);
+end
+$$;
+
+-- Copies the `once` calls of a fork's original, which may still be running. Does nothing for a task
+-- that is not a fork.
+create or replace function devart_private.inherit_effects(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.is_fork(p_task_id) then
+        perform devart_private.inherit_tool_call(p_task_id, r.call) from (
+            select c as call from devart.tasks t
+            cross join lateral devart_private.tool_outcomes(t.replay_of, 'infinity') c
+            where t.id = p_task_id and c.effect = 'once' and c.outcome <> 'rejected') r;
+    end if;
+end
+$$;
+
+create or replace function devart_private.is_fork(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.attempt = 0);
+end
+$$;
+
+-- Copies the model calls before p_from, which has the number p_number. They refer to the original's
+-- stored responses. Errors: 55000 one of those is gone.
+create or replace function devart_private.inherit_model_calls(
+    p_fork_id uuid, p_from devart.model_calls, p_number int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+begin
+    for v_row in
+        select l.*, count(*) over (
+            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}') > 1 as is_ambiguous
+        from devart_private.calls_leading_to(p_from.task_id, p_from.attempt, false) l
+        order by l.number
+    loop
+        exit when v_row.number >= p_number;
+        perform devart_private.require_bodies(v_row.call, v_row.number);
+        -- client_left marks a response that even a first attempt can replay.
+        insert into devart.model_calls (
+            task_id, attempt, retry_count, service_id, model_asked, model_used, route, streamed,
+            request_digest, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code,
+            duration_ms, project_id, client_left, created_at, turn)
+        select p_fork_id, 0, 0, o.service_id, o.model_asked, o.model_used, o.route, o.streamed,
+            o.request_digest, o.outcome, o.id, true, 0, o.cut_by_cap, o.status_code, 0,
+            o.project_id, true, (v_row.call).created_at,
+            case when v_row.is_ambiguous then o.turn - 'position' else o.turn end
+        from devart.model_calls o where o.id = coalesce((v_row.call).replay_of, (v_row.call).id);
+    end loop;
+end
+$$;
+
+-- Errors: P0002 no such task, 22023 from_call or capabilities, 55000 the prompts are not stored,
+-- 42501.
+create or replace function devart.fork_task(
+    task_id uuid, from_call int, capabilities text[] default null
+)
+returns devart.tasks language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_from devart.model_calls;
+    v_fork devart.tasks;
+begin
+    perform devart_private.require_supervisor('tasks');
+    v_id := (devart_private.task_with_prompts(fork_task.task_id)).id;
+    perform devart_private.check_list('capabilities', fork_task.capabilities);
+    select c.* into v_from
+    from devart.call_numbers(v_id) n join devart.model_calls c on c.id = n.call_id
+    where n.number = fork_task.from_call order by c.created_at limit 1;
+    if not found then
+        perform devart_private.refuse_argument('from_call', coalesce(
+            'must be from 1 to ' || max(n.number) || ', the number of the task''s last model call',
+            'The task has no model call to fork from.'))
+        from devart.call_numbers(v_id) n;
+    end if;
+    v_fork := devart_private.copy_task(v_id, null, fork_task.capabilities, null);
+    insert into devart_private.replay_attempts (task_id, attempt, committed_at, is_exact)
+    values (v_fork.id, 0, clock_timestamp(), exists (
+        select from devart_private.replay_attempts a
+        where a.task_id = v_id and a.attempt >= v_from.attempt and a.is_exact));
+    perform devart_private.inherit_model_calls(v_fork.id, v_from, fork_task.from_call);
+    perform devart_private.inherit_effects(v_fork.id);
+    perform devart_private.inherit_tool_call(v_fork.id, c)
+    from devart_private.tool_outcomes(v_id, v_from.created_at) c;
+    insert into devart.task_steps (
+        task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
+        started_at, finished_at)
+    select v_fork.id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
+        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+    from devart_private.plain_steps(v_id) s
+    where s.effect = 'once' and s.tries > 0
+       or s.status = 'DONE' and s.finished_at < v_from.created_at
+          -- A fork has children of its own.
+          and not (s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$');
+    return v_fork;
+end
+$$;

@@ -1,0 +1,26 @@
+-- Replay that follows a conversation although its requests have changed.
+
+set local role devart_owner;
+
+alter table devart.model_calls add column turn jsonb, add column request_changes text;
+
+alter table devart.tool_calls
+    add column extra text,
+    add column asked_by uuid,
+    add column nested_in text[],
+    add column yielded boolean;
+
+-- Attempt 0 is the record that a fork inherits.
+create table devart_private.replay_attempts (
+    -- Not a foreign key. tasks_after_delete_steps deletes the rows of a task.
+    task_id uuid not null,
+    attempt int not null,
+    -- When the attempt last started a `once` step or tool, or asked a user about an action.
+    committed_at timestamptz,
+    -- Only identical requests match, in this attempt and for its calls in later ones.
+    is_exact boolean not null default false,
+    primary key (task_id, attempt)
+);
+
+create index approvals_in_place_idx on devart.approvals (subject_id)
+    where status = 'PENDING' and detail ? 'waits_until';

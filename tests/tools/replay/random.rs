@@ -1,0 +1,94 @@
+//! Random crashes, failures, deploys and decisions.
+
+use super::*;
+use crate::support::dice::{self, Dice};
+
+/// Runs a task to its end. Returns how often a user let a repeated call of each tool run.
+async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<String, u64>> {
+    let (mut allowed, mut faults) = (HashMap::new(), 4);
+    let (route, never_matches) = (ROUTES[dice.roll(3) as usize], dice.roll(4) == 0);
+    let mut deployed = Conversation::new(PLAN);
+    for _ in 0..30 {
+        if never_matches || faults > 0 && dice.roll(4) == 0 {
+            deployed = unmatched();
+        }
+        let mut talk = Conversation {
+            route,
+            is_streamed: dice.roll(2) == 0,
+            ..deployed.clone()
+        };
+        'attempt: loop {
+            let response = talk.ask(attempt).await?;
+            let fault = if faults > 0 { dice.roll(14) } else { 4 };
+            if fault < 4 {
+                faults -= 1;
+                if fault == 0
+                    && !attempt.uses_server
+                    && let Some(tool) = &response.tool
+                {
+                    attempt.begin(tool, &response.arguments).await?;
+                }
+                if attempt.status().await? == "IN_PROGRESS" {
+                    match fault {
+                        0 | 1 => attempt.crash().await?,
+                        _ => attempt.fail(fault == 2).await?,
+                    }
+                    break;
+                }
+            }
+            let Some(tool) = &response.tool else {
+                queue::complete(&attempt.world.db.owner, &attempt.claim).await?;
+                return Ok(allowed);
+            };
+            while attempt.status().await? != "IN_PROGRESS"
+                || !attempt.act(&mut talk, &response).await?
+            {
+                let (status, request) = (attempt.status().await?, attempt.pending().await?);
+                if status == "FAILED" {
+                    return Ok(allowed);
+                }
+                let is_second_run = request["subject"] == "step";
+                let approves = is_second_run || dice.roll(3) > 0;
+                if approves && (is_second_run || request["detail"]["repeats"].is_array()) {
+                    *allowed.entry(tool.clone()).or_default() += 1;
+                }
+                attempt
+                    .vote(if approves { "approve" } else { "reject" })
+                    .await?;
+                if status != "IN_PROGRESS" {
+                    attempt.next().await?;
+                    break 'attempt;
+                }
+            }
+        }
+    }
+    anyhow::bail!("the task did not end in 30 attempts")
+}
+
+#[tokio::test]
+async fn no_effect_repeats_without_a_decision_and_every_task_ends() -> Result<()> {
+    let world = start().await?;
+    let mut dice = Dice::new(dice::seed("replay")?);
+    for _ in 0..12 {
+        let mut attempt = Attempt::first(&world, dice.roll(3) == 0).await?;
+        attempt.wait = [None, Some(0), Some(600)][dice.roll(3) as usize];
+        let allowed = play(&mut attempt, &mut dice).await?;
+        let counts = attempt.counts().await?;
+        for (tool, at) in [("send_email", 1), ("delete_all", 3)] {
+            let most = 1 + allowed.get(tool).unwrap_or(&0);
+            assert!(counts[at].as_u64() <= Some(most), "{counts}, {allowed:?}");
+        }
+        assert_ne!(counts[1], 0);
+        world.db.maintain().await?;
+    }
+    let unapproved = "select count(*) from devart.tool_calls c
+        where tool = 'delete_all' and replay_of is null
+          and outcome in ('running', 'succeeded', 'unknown') and not exists (
+            select from devart.approvals a where subject_id = c.task_id and status = 'APPROVED'
+              and convert_from(action, 'UTF8') = concat(server || '/', tool, ' ', arguments))";
+    assert_eq!(world.value(unapproved).await?, 0);
+    let sent = "select count(*) from devart.tool_calls
+        where server = 'mail' and outcome = 'succeeded' and replay_of is null";
+    assert_eq!(world.value(sent).await?, world.received().len());
+    Ok(())
+}
