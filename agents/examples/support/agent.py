@@ -6,6 +6,7 @@ import json
 import logging
 import os
 from collections.abc import Callable
+from datetime import datetime, timezone
 from typing import Any
 
 from openai import OpenAI
@@ -13,6 +14,7 @@ from openai import OpenAI
 from devart import AgentSDK, Task, TaskFailed
 
 MODEL = os.environ.get("DEVART_MODEL") or "mock"
+PROMPT = os.environ.get("SUPPORT_PROMPT") or "You are a support agent."
 MAX_TURNS = 10
 
 log = logging.getLogger("support")
@@ -57,7 +59,10 @@ def run_tool(call: Any) -> dict[str, str]:
 
 def handle(task: Task) -> str | None:
     """Call the model and its tools until it replies with text."""
-    messages: list[Any] = [{"role": "user", "content": f"{task.title}\n{task.description or ''}"}]
+    messages: list[Any] = [
+        {"role": "system", "content": f"{PROMPT} It is {datetime.now(timezone.utc)}."},
+        {"role": "user", "content": f"{task.title}\n{task.description or ''}"},
+    ]
     for _ in range(MAX_TURNS):
         reply = client.chat.completions.create(model=MODEL, messages=messages, tools=DEFINITIONS)
         message = reply.choices[0].message

@@ -1,5 +1,5 @@
-//! An agent with tools asks before it sends an email, and is killed after sending it. Another agent
-//! finishes the task without sending or paying again.
+//! An agent with the time in its prompt asks before it sends an email. It is redeployed while it
+//! waits, and killed after sending. Another agent finishes without sending or paying again.
 
 use std::time::{Duration, Instant};
 
@@ -17,15 +17,19 @@ use super::steps::Steps;
 const EXAMPLE: &str = "support";
 /// The example logs this for each email.
 const SENT: &str = "sent an email";
+const NEW_PROMPT: (&str, &str) = ("SUPPORT_PROMPT", "You are a friendly support agent.");
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// The mock model makes these calls.
+/// The mock model makes these calls, and words the email differently each time.
 const SCRIPT: &str = r#"call send_email {"to": "ada@example.org", "text": "It has shipped."}
-call close_ticket {"ticket": 7}"#;
+call close_ticket {"ticket": 7}
+mock:reword"#;
 
 /// Runs the scene once, and prints each step.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
-    let steps = &Steps::begin("Tools: an agent asks before it sends an email, and is then killed.");
+    let steps = &Steps::begin(
+        "Tools: an agent asks before it sends an email, is redeployed, and is killed.",
+    );
     let task = json!({
         "title": "Tell Ada that her order has shipped",
         "description": SCRIPT,
@@ -36,9 +40,17 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     // The agent blocks once its first tool call, the email, is recorded.
     let proxy = LossyProxy::of(&admin.url, "/finish").await?;
     let agent = registered::register(admin, "demo-unlucky-support", EXAMPLE, steps).await?;
-    let environment = [("DEVART_API_URL", proxy.url.as_str())];
+    let environment = [("DEVART_API_URL", proxy.url.as_str()), NEW_PROMPT];
+    let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[])?;
+    let approval = wait_for(&mut process, async || {
+        let pending = items(supervisor, "/api/approvals?status=PENDING&limit=200").await?;
+        Ok(pending.into_iter().find(|it| it["subject_id"] == task_id))
+    })
+    .await?;
+    process.stop().await;
+    steps.headline("a new system prompt is deployed while the email waits for approval");
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &environment)?;
-    approve(supervisor, &task_id, &mut process, steps).await?;
+    approve(supervisor, &approval, steps).await?;
     wait_for(&mut process, async || {
         Ok(proxy.is_waited_for().then_some(()))
     })
@@ -51,21 +63,16 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     admin.put(&path, &json!({"active": false})).await?;
 
     let agent = registered::register(admin, "demo-support", EXAMPLE, steps).await?;
-    let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[])?;
+    let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[NEW_PROMPT])?;
     let finished = finish(admin, &task_id, &mut process, steps).await;
     process.stop().await;
     finished
 }
 
-async fn approve(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Steps) -> Result<()> {
-    let approval = wait_for(agent, async || {
-        let pending = items(api, "/api/approvals?status=PENDING&limit=200").await?;
-        Ok(pending.into_iter().find(|it| it["subject_id"] == task_id))
-    })
-    .await?;
-    let path = format!("/api/approvals/{}/decision", text(&approval, "id")?);
+async fn approve(api: &Api, approval: &Value, steps: &Steps) -> Result<()> {
+    let path = format!("/api/approvals/{}/decision", text(approval, "id")?);
     api.post(&path, &json!({"decision": "approve"})).await?;
-    let action = text(&approval, "action")?;
+    let action = text(approval, "action")?;
     steps.headline(&format!("a supervisor approves {action}"));
     Ok(())
 }
@@ -80,6 +87,7 @@ async fn finish(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Step
     let calls = items(api, &format!("/api/model-calls?task_id={task_id}")).await?;
     let replayed = calls.iter().filter(|it| it["replayed"] == true).count();
     let paid = calls.len() - replayed;
+    ensure!(paid == 3, "{paid} model calls were paid instead of 3");
     steps.headline(&format!(
         "another agent finishes: no second email, {paid} model calls paid, {replayed} replayed"
     ));

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::client::{CHAT, Target};
 use super::servers::Server;
@@ -63,26 +63,30 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
         added < 50.0,
     );
 
-    let mut replays = Vec::new();
-    for turns in [TURNS / 2, TURNS] {
-        let task = create()?;
-        converse(&start(&task)?, turns, false).await?;
-        cluster.sql(&format!(
-            "select devart.release_task(id, devart_private.unseal_lease_token(lease_token))
+    for (requests, changes) in [("identical", false), ("changed", true)] {
+        let mut replays = Vec::new();
+        for turns in [TURNS / 2, TURNS] {
+            let task = create()?;
+            converse(&start(&task)?, turns, "Monday", false).await?;
+            cluster.sql(&format!(
+                "select devart_private.commit_calls(id),
+                 devart.release_task(id, devart_private.unseal_lease_token(lease_token))
              from devart.tasks where id = '{task}'"
-        ))?;
-        replays.push(converse(&start(&task)?, turns, true).await?);
+            ))?;
+            let day = if changes { "Tuesday" } else { "Monday" };
+            replays.push(converse(&start(&task)?, turns, day, true).await?);
+        }
+        let ratio = replays[1] / replays[0];
+        report.judge(
+            &format!("tools: replaying 200 turns against 100, per megabyte of {requests} requests"),
+            format!(
+                "{:.0} ms against {:.0} ms, {ratio:.2} times",
+                replays[1], replays[0]
+            ),
+            "at most 1",
+            ratio <= 1.0,
+        );
     }
-    let ratio = replays[1] / replays[0];
-    report.judge(
-        "tools: replaying 200 turns against 100, per megabyte of requests",
-        format!(
-            "{:.0} ms against {:.0} ms, {ratio:.2} times",
-            replays[1], replays[0]
-        ),
-        "at most 1",
-        ratio <= 1.0,
-    );
     Ok(std::fs::remove_dir_all(folder)?)
 }
 
@@ -119,13 +123,18 @@ async fn median_ms(target: &Target, length: Duration) -> Result<f64> {
     Ok(percentile_of(&all, 50.0) as f64 / 1e3)
 }
 
-/// Each turn is a tool call and a model call. Returns milliseconds per megabyte of requests.
-async fn converse(target: &Target, turns: usize, is_replay: bool) -> Result<f64> {
-    let (mut messages, mut bytes, started) = (Vec::new(), 0, Instant::now());
+/// Each turn is a model call and a tool call. Returns milliseconds per megabyte of requests.
+async fn converse(target: &Target, turns: usize, day: &str, is_replay: bool) -> Result<f64> {
+    let plan = format!("mock:reword{}", "\ncall look_up {}".repeat(TURNS));
+    let mut messages = vec![
+        json!({"role": "system", "content": day}).to_string(),
+        json!({"role": "user", "content": plan}).to_string(),
+    ];
+    let tools = json!([{"type": "function", "function": {"name": "look_up"}}]);
+    let (mut bytes, started) = (0, Instant::now());
     for turn in 0..turns {
-        messages.push(json!({"role": "user", "content": look_up(target, turn).await?}).to_string());
         let body = format!(
-            r#"{{"model":"bench","max_tokens":100,"messages":[{}]}}"#,
+            r#"{{"model":"bench","max_tokens":100,"tools":{tools},"messages":[{}]}}"#,
             messages.join(",")
         );
         bytes += body.len();
@@ -135,7 +144,14 @@ async fn converse(target: &Target, turns: usize, is_replay: bool) -> Result<f64>
             replayed.is_some_and(|it| it == "true") == is_replay,
             "turn {turn}"
         );
-        response.bytes().await?;
+        let response: Value = response.json().await?;
+        let message = &response["choices"][0]["message"];
+        let (id, result) = (
+            &message["tool_calls"][0]["id"],
+            look_up(target, turn).await?,
+        );
+        messages.push(message.to_string());
+        messages.push(json!({"role": "tool", "tool_call_id": id, "content": result}).to_string());
     }
     Ok(started.elapsed().as_secs_f64() * 1e9 / bytes as f64)
 }
