@@ -17,6 +17,8 @@ nav:
   - Guides:
       - guides/first-agent.md
       - guides/tools.md
+      - guides/replay.md
+      - guides/recorded-tests.md
       - guides/frameworks.md
       - guides/gateway.md
       - guides/deployments.md
