@@ -173,3 +173,12 @@ async fn console() -> Result<()> {
     assert_printed(&printed, &[&api.url, "admin@example.org secret"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn recorded_tests() -> Result<()> {
+    let guide = include_str!("../../docs/guides/recorded-tests.md");
+    let (printed, calls) = follow_with_gateway(guide).await?;
+    assert_printed(&printed, &["1 passed"]);
+    assert_eq!(calls, 2, "the test calls no model: {printed}");
+    Ok(())
+}

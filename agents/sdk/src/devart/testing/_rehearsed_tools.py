@@ -13,6 +13,7 @@ from typing import Any
 class _Call:
     id: str
     tool: str
+    number: int
     within: frozenset[str]
     decision: str | None = None
     outcome: Mapping[str, Any] | None = None
@@ -59,7 +60,7 @@ class RehearsedTools:
             return {"verdict": "rejected", "error": f"The tool {call.tool} was not approved."}
         self._running.add(call.id)
         self.calls.append((call.tool, json.loads(body["arguments"])))
-        return {"verdict": "run", "call_id": call.id}
+        return {"verdict": "run", "call_id": call.id, "occurrence": call.number}
 
     def finish(self, body: Mapping[str, Any], call_id: str) -> str:
         """Record a call's outcome, and return the name of its tool."""
@@ -73,7 +74,7 @@ class RehearsedTools:
         self._running.discard(call_id)
 
     def _find(self, body: Mapping[str, Any]) -> _Call:
-        """Number a call, skipping identical calls inside the steps and tools that were replayed."""
+        """Find a call, skipping identical calls inside the steps and tools that were replayed."""
         self._replayed.update(body.get("replayed_steps", ()))
         calls = self._identical.setdefault((body["tool"], body["arguments"]), {})
         skipped = {number for number, call in calls.items() if call.within & self._replayed}
@@ -81,6 +82,6 @@ class RehearsedTools:
         number = next(itertools.islice(numbers, body["occurrence"] - 1, None))
         if number not in calls:
             within = frozenset(body.get("within", ()))
-            call = _Call(f"tool-{len(self._by_id)}", body["tool"], within)
+            call = _Call(f"tool-{len(self._by_id)}", body["tool"], number, within)
             calls[number] = self._by_id[call.id] = call
         return calls[number]

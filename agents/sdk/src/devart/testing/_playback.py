@@ -1,0 +1,191 @@
+"""Responding to one run of a handler from a task's record."""
+
+from __future__ import annotations
+
+import json
+import re
+import threading
+import uuid
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import unquote, urlsplit
+
+from devart._core import exact_json
+from devart.testing._comparison import Comparison
+from devart.testing._loopback import KEY, listener
+from devart.testing._rehearsal import Rehearsal
+
+_Json = Mapping[str, Any]
+_MODEL_PATH = re.compile(r"(?:/v1)*/(chat(?=/)|responses|messages|embeddings)(?:/completions)?")
+# The gateway ignores the same fields when it replays a call.
+_NOT_COMPARED = {
+    "stream",
+    "stream_options",
+    "metadata",
+    "user",
+    "prompt_cache_key",
+    "prompt_cache_retention",
+    "cache_control",
+    "safety_identifier",
+}
+# A record has nothing about these, so they succeed as in a `Rehearsal`.
+_SIMULATED = re.compile(
+    r"/api/(events|tasks|tasks/dispatch|charges/.+|approvals/[^/]+/use"
+    r"|tasks/[^/]+/(logs|steps/[^/]+/(complete|fail)))"
+)
+
+
+class RecordMismatch(AssertionError):
+    """A handler did not make the calls that its task's record has."""
+
+
+@dataclass(eq=False)
+class _Entry:
+    kind: str
+    label: str
+    request: _Json
+    row: _Json
+
+
+class Playback:
+    """Uses each entry of a record once, and refuses every request after the first mismatch.
+
+    Attributes:
+        unused: the entries that the handler has not requested.
+        failure: the first error, which a framework may have hidden.
+    """
+
+    def __init__(
+        self, record: _Json, comparison: Comparison, tools: Collection[str], steps: Collection[str]
+    ) -> None:
+        self.unused = list(_entries(record))
+        self.failure: Exception | None = None
+        self._comparison = comparison
+        self._tools = tools
+        self._steps = steps
+        self._decision = "approve"
+        self._rehearsal = Rehearsal(people=lambda _: self._decision)
+        self._lock = threading.Lock()
+
+    def respond(self, path: str, content: bytes) -> tuple[str, bytes]:
+        """Return the content type and body of the response to a request."""
+        with self._lock:
+            if self.failure is not None:
+                raise RecordMismatch(str(self.failure))
+            try:
+                path, body = urlsplit(path).path, exact_json.decode(content or b"{}")
+                if match := _MODEL_PATH.fullmatch(path):
+                    return self._model(body, match[1])
+                return "application/json", exact_json.encode(self._api(path, body))
+            except Exception as error:
+                self.failure = error
+                raise
+
+    def _api(self, path: str, body: _Json) -> Any:
+        for pattern, respond in _ROUTES.items():
+            if match := re.fullmatch(pattern, path):
+                return respond(self, body, *map(unquote, match.groups()))
+        if _SIMULATED.fullmatch(path):
+            return self._rehearsal._answer(path, body)
+        if path.startswith("/mcp/"):
+            raise RecordMismatch(f"tool servers cannot be replayed, and the handler used {path}")
+        raise RecordMismatch(
+            f"a record has no response to {path}. Make that request in a step or a wrapped tool"
+        )
+
+    def _take(self, kind: str, request: _Json, occurrence: int | None = None) -> _Entry:
+        """Use the entry that matches, in any order, or report how the closest one differs."""
+        entries = [entry for entry in self.unused if entry.kind == kind]
+        if not entries:
+            raise RecordMismatch(f"the handler requested {kind}, and the record has none left")
+        entries.sort(key=lambda it: (it.request != request, it.row.get("occurrence") != occurrence))
+        misses = []
+        for entry in entries:
+            if not (found := list(self._comparison.differences(entry.request, request))):
+                self.unused.remove(entry)
+                return entry
+            misses.append((entry, found))
+        entry, found = min(misses, key=lambda miss: len(miss[1]))
+        raise RecordMismatch(f"{entry.label} differs from the record at {found[0]}")
+
+    def _model(self, body: _Json, route: str) -> tuple[str, bytes]:
+        entry = self._take(f"a model call ({route})", _compared(body))
+        if not body.get("stream"):
+            return "application/json", json.dumps(entry.row["response"], default=float).encode()
+        if (stream := entry.row["stream"]) is None:
+            raise RecordMismatch(f"{entry.label} is streamed, but the recorded call was not")
+        if route == "chat" and not (body.get("stream_options") or {}).get("include_usage"):
+            # The gateway asked for this chunk. Clients that did not ask expect a choice in each.
+            stream = re.sub(r'(?m)^data:(?=.*"usage": ?\{).*"choices": ?\[\].*\s*', "", stream)
+        return "text/event-stream", stream.encode()
+
+    def _tool(self, body: _Json) -> Any:
+        name = body["tool"]
+        call = self._take(f"tool {name}", _arguments(body), body["occurrence"]).row
+        if call["outcome"] == "rejected":
+            return {"verdict": "rejected", "error": call["error"]}
+        if name in self._tools:
+            return {
+                "verdict": "run",
+                "call_id": str(uuid.uuid4()),
+                "occurrence": call["occurrence"],
+            }
+        if not body.get("replay", True):
+            raise RecordMismatch(f"tool {name} has replay=False: add it to tools= to run it")
+        if call["outcome"] == "unknown":
+            raise RecordMismatch(f"tool {name} has no recorded outcome: add it to tools= to run it")
+        return {"verdict": "replay", **{it: call[it] for it in ("result", "error", "extra")}}
+
+    def _step(self, _: _Json, key: str) -> Any:
+        kind = f"step {key}"
+        if key in self._steps or re.sub(r"#\d+$", "", key) in self._steps:
+            # A step that failed is not in the record.
+            self.unused = [entry for entry in self.unused if entry.kind != kind]
+            return {"status": "RUNNING", "tries": 1}
+        return {"status": "DONE", "tries": 1, "result": self._take(kind, {}).row["result"]}
+
+    def _wait(self, body: _Json) -> Any:
+        outcome = self._take(f"wait {body['step']}", {}).row["result"]
+        if body.get("children") and "children" not in outcome:
+            raise RecordMismatch("the record does not have the results of the child tasks")
+        return {"waiting": False, "outcome": outcome}
+
+    def _approval(self, body: _Json) -> Any:
+        row = self._take(f"approval {body['key']}", {"action": body["action"]}).row
+        self._decision = row["decision"]
+        self._rehearsal._ask(body)  # The first response is PENDING.
+        return {**self._rehearsal._ask(body), "note": row["note"]}
+
+
+_ROUTES: Mapping[str, Callable[..., Any]] = {
+    r"/api/tasks/[^/]+/gateway": lambda *_: {"base_url": listener().url, "api_key": KEY},
+    r"/api/tasks/[^/]+/tool-calls": Playback._tool,
+    r"/api/tasks/[^/]+/tool-calls/[^/]+/(?:finish|yield)": lambda *_: None,
+    r"/api/tasks/[^/]+/steps/([^/]+)/begin": Playback._step,
+    r"/api/tasks/[^/]+/wait": Playback._wait,
+    r"/api/approvals": Playback._approval,
+}
+
+
+def _entries(record: _Json) -> Iterator[_Entry]:
+    for call in record["model_calls"]:
+        kind, label = f"a model call ({call['route']})", f"model call {call['number']}"
+        yield _Entry(kind, label, _compared(call["request"]), call)
+    for call in record["tool_calls"]:
+        label = f"tool {call['tool']}"
+        yield _Entry(label, label, _arguments(call), call)
+    for step in record["steps"]:
+        label = f"{'wait' if step['effect'] == 'wait' else 'step'} {step['key']}"
+        yield _Entry(label, label, {}, step)
+    for key, approval in {it["key"]: it for it in record["approvals"]}.items():
+        label = f"approval {key}"
+        yield _Entry(label, label, {"action": approval["action"]}, approval)
+
+
+def _compared(request: _Json) -> _Json:
+    return {name: value for name, value in request.items() if name not in _NOT_COMPARED}
+
+
+def _arguments(call: _Json) -> _Json:
+    return {"arguments": exact_json.decode(call["arguments"].encode())}
