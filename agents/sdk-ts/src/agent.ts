@@ -5,7 +5,7 @@ import type { GatewayOptions } from "./gateway.js";
 import { type Logger, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { leaseOf, type Task, type TaskRecord } from "./task.js";
-import { callTool, type ToolOptions } from "./tools.js";
+import { ToolCall, type ToolOptions, toolSettings } from "./tools.js";
 import { Transport } from "./transport.js";
 import { type Handler, type RunOptions, Worker } from "./worker.js";
 
@@ -66,8 +66,8 @@ export class Agent {
 
   /**
    * Wraps a tool so that its calls are recorded, and replayed in later attempts. The first
-   * parameter has the model's arguments; a second one is the framework's context and is not
-   * recorded. Results are plain JSON, as for steps. A rejected call throws `ToolRejected`.
+   * parameter has the model's arguments; a second one is the framework's context, whose changes are
+   * replayed too. Plain data is returned as JSON, as for steps. A rejected call throws `ToolRejected`.
    * Outside a task the function just runs, unless the call needs approval.
    */
   tool<Args extends unknown[], Result>(
@@ -80,10 +80,7 @@ export class Agent {
     }
     if (typeof work !== "function") throw new TypeError(`tool ${name} must be a function`);
     const { approval: asks = false } = options;
-    const effect = asks ? "once" : (options.effect ?? "idempotent");
-    if (!["pure", "idempotent", "once"].includes(effect)) {
-      throw new TypeError("effect must be pure, idempotent or once");
-    }
+    const settings = toolSettings(options);
     const given = leaseOf(options.task);
     return async (...args): Promise<Awaited<Result>> => {
       // An approver would not see them, and calls that differ only there would look identical.
@@ -91,9 +88,9 @@ export class Agent {
         throw new TypeError(`tool ${name} must take its arguments as one object`);
       }
       const decision: unknown = typeof asks === "function" ? await asks(args[0]) : asks;
-      const call = { tool: name, effect, approval: Boolean(decision) };
+      const call = { ...settings, tool: name, approval: Boolean(decision) };
       const lease = given ?? currentContext()?.lease;
-      if (lease) return (await callTool(lease, call, args[0], () => work(...args))) as Awaited<Result>;
+      if (lease) return (await new ToolCall(lease, call, args).run(() => work(...args))) as Awaited<Result>;
       if (this.#worker) throw new Error(`tool ${name} has no current task: pass the option task`);
       if (call.approval) throw new Error(`tool ${name} needs approval, so it runs only in a task`);
       return await work(...args);

@@ -1,11 +1,12 @@
 // The current task, which follows a handler through promises and callbacks.
 import type { AsyncLocalStorage } from "node:async_hooks";
 import type { Lease } from "./lease.js";
+import type { Work } from "./parallel.js";
 
 interface Context {
   lease: Lease;
   /** The steps and tool calls that the running code is part of. */
-  enclosing: readonly object[];
+  enclosing: readonly Work[];
 }
 
 let storage: AsyncLocalStorage<Context> | undefined;

@@ -20,7 +20,9 @@ export function gatewayFetch({ root, fetch: send, lease, handshakeKey }: Options
     if (url.origin !== new URL(root).origin) return refusal(`${url.origin} is not the gateway`);
     const found = lease ?? currentContext()?.lease;
     if (found?.signal.reason instanceof TaskWaits) return refusal("the task is waiting");
-    if (found?.interruption) return refusal(`the attempt has ended: ${found.interruption.message}`);
+    if (found?.interruption) {
+      return refusal(`the attempt has ended: ${found.interrupt(found.interruption).message}`);
+    }
     const key = found
       ? (found.gatewayKey ?? (await found.gateway()).api_key)
       : !request && isHandshake(init?.body) && handshakeKey;

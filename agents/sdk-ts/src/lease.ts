@@ -3,6 +3,7 @@ import { Parallel } from "./parallel.js";
 import type { Logger } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { LogBuffer } from "./task-log.js";
+import { ToolContexts } from "./tool-contexts.js";
 import type { RequestOptions, Transport } from "./transport.js";
 
 /** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
@@ -13,6 +14,10 @@ export class Lease {
   readonly parallel = new Parallel(this);
   /** How often each tool was called with the same arguments. */
   readonly occurrences = new Map<string, number>();
+  /** The names of the steps, waits and approvals so far. */
+  readonly stepNames = new Set<string>();
+  readonly replayedSteps: string[] = [];
+  readonly contexts: ToolContexts;
   /** An error from a tool that ends the attempt, even if a framework catches it. */
   interruption: Error | undefined;
   /** This attempt's key, once it was requested. */
@@ -24,13 +29,29 @@ export class Lease {
   constructor(
     readonly api: Transport,
     readonly task: Api["ClaimedTask"],
-    logger: Logger,
+    readonly logger: Logger,
+    /** Aborts when the worker starts to shut down. */
+    readonly stopping: AbortSignal,
   ) {
+    this.contexts = new ToolContexts(task.attempt);
     this.logs = new LogBuffer(this, logger);
   }
 
   end(reason: Error): void {
     this.#ended.abort(reason);
+  }
+
+  /** Makes an error end the attempt even if it is caught, and returns it. */
+  interrupt(error: Error): Error {
+    this.interruption ??= error;
+    for (const work of this.parallel.enclosing()) work.interruption = error;
+    return error;
+  }
+
+  /** Keeps an attempt that has ended from starting more work. */
+  throwIfEnded(): void {
+    if (this.interruption) throw this.interrupt(this.interruption);
+    this.signal.throwIfAborted();
   }
 
   /** Sends a request with the lease token to one of the task's routes. */
@@ -61,7 +82,7 @@ export class Lease {
   /** Runs a request that may make the task wait. Logs go first, since they need the lease. */
   async mayWait<T>(request: () => Promise<T>): Promise<T> {
     await this.logs.flush();
-    this.signal.throwIfAborted();
+    this.throwIfEnded();
     try {
       return await request();
     } catch (error) {

@@ -330,6 +330,34 @@ export interface components {
              */
             traceparent?: string | null;
         };
+        /** @description A call of a function tool that an agent is about to make. */
+        NewToolCall: {
+            /** @description Whether a user must approve the call. Implies the effect `once`. */
+            approval?: boolean;
+            /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
+            arguments: string;
+            effect?: components["schemas"]["StepEffect"];
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description The call's number among this attempt's calls with the same tool and arguments.
+             */
+            occurrence: number;
+            /** @description With false, the tool runs in every attempt. */
+            replay?: boolean | null;
+            /** @description The keys of the steps that this attempt has replayed. */
+            replayed_steps?: string[] | null;
+            tool: string;
+            /**
+             * Format: int32
+             * @description The seconds to wait in place for an approval. Any value, even 0, allows the verdict
+             *     `pending`.
+             */
+            wait?: number | null;
+            /** @description The keys of the enclosing steps, and the ids of the enclosing tool calls. */
+            within?: string[] | null;
+        };
         /** @description What a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
             /** @description True: until none of the task's children is open. */
@@ -556,6 +584,29 @@ export interface components {
          * @example 2026-01-31T12:00:00Z
          */
         Timestamp: string;
+        /** @description Whether to run a tool. */
+        ToolCallPermit: {
+            /** Format: uuid */
+            approval_id?: string | null;
+            /** Format: uuid */
+            call_id?: string | null;
+            error?: string | null;
+            /** @description The `extra` that was saved with a replayed outcome. */
+            extra?: string | null;
+            /**
+             * Format: int32
+             * @description The call's number among the identical calls of all attempts.
+             */
+            occurrence: number;
+            result?: string | null;
+            /**
+             * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
+             *     give `error` to the model. `busy`: repeat the request when the task's other steps have
+             *     finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
+             *     the lease has ended, and the task awaits approval or has failed with `error`.
+             */
+            verdict: string;
+        };
         /**
          * @description Whether a task's content is trusted or comes from untrusted input.
          * @enum {string}

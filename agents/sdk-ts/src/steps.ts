@@ -1,7 +1,8 @@
 import { hasStatus, StepRefused } from "./errors.js";
 import { gatewayRefusal } from "./gateway.js";
-import { describe, encode, storable } from "./json.js";
+import { describe, encode, sha256, storable } from "./json.js";
 import type { Lease } from "./lease.js";
+import type { Work } from "./parallel.js";
 import type { Api } from "./schema.js";
 
 export interface StepOptions {
@@ -16,7 +17,6 @@ const MAX_NAME_CHARACTERS = 200;
 
 /** Runs the steps of one attempt, and names its steps, waits and approvals. */
 export class Steps {
-  readonly #taken = new Set<string>();
   readonly #counts = new Map<string, number>();
   readonly #running = new Set<string>();
   /** By key, the `once` steps that may have had their effect. The key's next use is the same step. */
@@ -28,13 +28,23 @@ export class Steps {
   nextName(key: string): string {
     let count = this.#counts.get(key) ?? 1;
     let name = key;
-    while (this.#taken.has(name)) name = `${key}#${++count}`;
+    while (this.lease.stepNames.has(name)) name = `${key}#${++count}`;
     if (["", ".", ".."].includes(name) || name.length > MAX_NAME_CHARACTERS) {
       throw new StepRefused(`a step's name must have 1 to 200 characters and not be . or ..`);
     }
-    this.#taken.add(name);
+    this.lease.stepNames.add(name);
     this.#counts.set(key, count);
     return name;
+  }
+
+  /** Names a wait or approval. One inside a tool belongs to that call, which a replay may skip. */
+  async waitName(key: string): Promise<string> {
+    const calls = this.lease.parallel.enclosing().flatMap((it) => it.identity ?? []);
+    if (calls.length === 0) return this.nextName(key);
+    const digest = await sha256(JSON.stringify([key, calls]));
+    return this.nextName(
+      `${key.slice(0, 150).replace(/\p{Surrogate}/u, "")} in ${digest.slice(0, 16)}`,
+    );
   }
 
   async run(key: string, work: () => unknown, effect: Api["StepEffect"]): Promise<unknown> {
@@ -43,14 +53,17 @@ export class Steps {
     }
     const earlier = this.#unfinished.get(key);
     const step = earlier ?? { name: this.nextName(key) };
+    for (const outer of this.lease.parallel.enclosing()) outer.steps?.push(step.name);
     if (effect === "once") this.#unfinished.set(key, step);
     this.#running.add(key);
     try {
       // The API may not have received the failure, and would let the step run again unapproved.
       if (step.error !== undefined) await this.#fail(step.name, step.error).catch(ignoreConflict);
+      const entry: Work = { key: step.name };
       const result = await this.lease.parallel.run(
+        entry,
         () => this.#begin(step.name, effect),
-        (permit) => (permit.status === "DONE" ? permit.result : this.#execute(step, work)),
+        (permit) => (permit.status === "DONE" ? permit.result : this.#execute(step, entry, work)),
       );
       this.#unfinished.delete(key);
       return result ?? null;
@@ -66,13 +79,20 @@ export class Steps {
     const key = effect === "once" ? crypto.randomUUID() : undefined;
     const permit = await this.lease.mayWait(() => begin(key));
     if (permit.status === "ASKED") this.lease.leave(`approval of step ${name}`);
+    if (permit.status === "DONE") this.lease.replayedSteps.push(name);
     // A stored idempotent response has lost the order of the result's keys.
     return key && permit.status === "DONE" ? begin() : permit;
   }
 
-  async #execute(step: { name: string; error?: string }, work: () => unknown): Promise<unknown> {
+  async #execute(
+    step: { name: string; error?: string },
+    entry: Work,
+    work: () => unknown,
+  ): Promise<unknown> {
     try {
-      return await this.#save(step.name, await work());
+      const value = await work();
+      if (entry.interruption) throw entry.interruption;
+      return await this.#save(step.name, value);
     } catch (error) {
       step.error = describe(error);
       if (!gatewayRefusal(error)?.endedLease) {

@@ -2,6 +2,7 @@ import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Api } from "./schema.js";
+import { unwatched } from "./snapshot.js";
 import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
 
@@ -88,6 +89,7 @@ export class Task<Payload = unknown> {
     this.#lease = lease;
     this.#steps = new Steps(lease);
     leases.set(this, lease);
+    unwatched.add(this);
   }
 
   /** Set while a stop or pause applies to the task. A long handler then throws `TaskStopped`. */
@@ -136,7 +138,7 @@ export class Task<Payload = unknown> {
    * The key has up to 150 printable ASCII characters.
    */
   async createChild(key: string, child: ChildOptions): Promise<TaskRecord> {
-    this.signal.throwIfAborted();
+    this.#lease.throwIfEnded();
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
     const idempotencyKey = `child-${this.id}-${key}`;
     return this.#lease.api.request("POST", "/api/tasks", body, { idempotencyKey });
@@ -151,7 +153,7 @@ export class Task<Payload = unknown> {
   /** Requests approval of an exact action, waits for the decision and returns it. */
   async requestApproval(action: string, options: ApprovalOptions = {}): Promise<Approval> {
     const { api, task } = this.#lease;
-    const key = this.#steps.nextName(options.key ?? "approval");
+    const key = await this.#steps.waitName(options.key ?? "approval");
     const body: Api["NewApproval"] = {
       ...options,
       action,
@@ -175,12 +177,13 @@ export class Task<Payload = unknown> {
     return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
   }
 
-  #mayWait<T>(request: () => Promise<T>): Promise<T> {
+  async #mayWait<T>(request: () => Promise<T>): Promise<T> {
+    await this.#lease.parallel.decisions();
     return this.#lease.parallel.whenIdle(() => this.#lease.mayWait(request));
   }
 
   async #wait<Outcome>(key: string, wait: Omit<Api["NewWait"], "lease_token">): Promise<Outcome> {
-    const step = this.#steps.nextName(key);
+    const step = await this.#steps.waitName(key);
     const response = await this.#mayWait(() =>
       this.#lease.send<Api["Wait"]>("wait", { ...wait, step }, withNewKey()),
     );

@@ -1,158 +1,236 @@
 // One call of a function tool in a task: asks the API whether it runs, and records its outcome.
-import { ApiError, hasStatus, ToolRejected } from "./errors.js";
-import { encode, storable } from "./json.js";
+import { hasStatus, StepRefused, ToolRejected } from "./errors.js";
 import type { Lease } from "./lease.js";
 import { outcomeOfError } from "./outcome.js";
-import { Busy } from "./parallel.js";
+import { Busy, type Work } from "./parallel.js";
 import { backoff, sleep } from "./runtime.js";
 import type { StepOptions } from "./steps.js";
 import type { Task } from "./task.js";
+import { beginCall, finishCall, type Permit, type ToolRequest, yieldCall } from "./tool-api.js";
+import { contextIn } from "./tool-contexts.js";
+import {
+  argumentsText,
+  asError,
+  recordError,
+  recordProblem,
+  recordResult,
+  restoreError,
+  restoreResult,
+  type ToolRecord,
+} from "./tool-record.js";
+import type { Class } from "./values.js";
 
 export interface ToolOptions<Input = unknown> extends StepOptions {
   /** Whether a call needs approval, or a function that decides. Either implies `once`. */
   approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
+  /** Seconds to wait in place for a decision before the task is suspended. The default is 0. */
+  wait?: number;
+  /** False runs the tool in every attempt. Use it for tools that only read or set state. */
+  replay?: boolean;
+  /** The classes whose instances are restored in the result and in changes to the context. */
+  classes?: readonly Class[];
   /** The default is the task that is current at each call. */
   task?: Task;
 }
 
-interface Call extends Required<StepOptions> {
-  tool: string;
-  approval: boolean;
+type Settings = Required<Omit<ToolOptions, "approval" | "task">>;
+
+const MAX_WAIT_SECONDS = 86_400;
+const MAX_REPLAYED_STEPS = 1000;
+
+/** Validates a tool's options and fills in the defaults. */
+export function toolSettings(options: ToolOptions<never>): Settings {
+  const { wait = 0, replay = true, classes = [] } = options;
+  const effect = options.approval ? "once" : (options.effect ?? "idempotent");
+  if (!["pure", "idempotent", "once"].includes(effect)) {
+    throw new TypeError("effect must be pure, idempotent or once");
+  }
+  if (!Number.isFinite(wait) || wait < 0 || wait > MAX_WAIT_SECONDS) {
+    throw new RangeError(`wait must be a number of seconds from 0 to ${MAX_WAIT_SECONDS}`);
+  }
+  if (typeof replay !== "boolean") throw new TypeError("replay must be true or false");
+  if (!replay && effect === "once") {
+    throw new TypeError("replay: false cannot be combined with approval or the effect once");
+  }
+  const isList = classes instanceof Array && classes.every((it) => typeof it === "function");
+  if (!isList || new Set(classes.map((it) => it.name)).size < new Set(classes).size) {
+    throw new TypeError("classes must be an array of classes with different names");
+  }
+  return { effect, wait: Math.ceil(wait), replay, classes };
 }
 
-interface Permit {
-  verdict: "run" | "replay" | "rejected" | "busy" | "waiting";
-  call_id: string;
-  result?: string | null;
-  error?: string | null;
-}
+export class ToolCall {
+  readonly #request: ToolRequest;
+  readonly #classes: readonly Class[];
+  readonly #context: object | undefined;
+  readonly #work: Work = {
+    key: "",
+    steps: [],
+    yield: () => yieldCall(this.#lease, this.#work.key),
+  };
+  readonly #lease: Lease;
 
-const MAX_BYTES = 1024 * 1024;
-const MAX_ERROR_CHARACTERS = 10_000;
-const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIError];
+  constructor(
+    lease: Lease,
+    { classes, ...call }: Settings & { tool: string; approval: boolean },
+    [input, context]: unknown[],
+  ) {
+    const text = argumentsText(input);
+    const key = `${call.tool} ${text}`;
+    const occurrence = (lease.occurrences.get(key) ?? 0) + 1;
+    lease.occurrences.set(key, occurrence);
+    this.#lease = lease;
+    this.#classes = classes;
+    this.#context = call.replay ? contextIn(context) : undefined;
+    this.#request = {
+      ...call,
+      arguments: text,
+      occurrence,
+      within: unlessEmpty(lease.parallel.enclosing().map((it) => it.key)),
+      replayed_steps: unlessEmpty(lease.replayedSteps.slice(-MAX_REPLAYED_STEPS)),
+    };
+  }
 
-export function callTool(
-  lease: Lease,
-  call: Call,
-  input: unknown,
-  work: () => unknown,
-): Promise<unknown> {
-  const text = limited("arguments", argumentsText(input));
-  const key = `${call.tool} ${text}`;
-  const occurrence = (lease.occurrences.get(key) ?? 0) + 1;
-  lease.occurrences.set(key, occurrence);
-  const request = { ...call, arguments: text, occurrence };
-  const result = lease.parallel.run(
-    () => begin(lease, request),
-    (permit) => (permit.verdict === "run" ? execute(lease, call, permit, work) : replay(permit)),
-  );
-  return result.catch((error: unknown) => {
-    // A framework would hand this to the model and complete the task without the call.
-    if (error instanceof Busy) lease.interruption = error;
-    throw error;
-  });
-}
-
-async function begin(lease: Lease, call: Call): Promise<Permit> {
-  if (lease.interruption) throw lease.interruption;
-  await lease.logs.flush();
-  const permit = await send<Permit>(lease, "tool-calls", call).catch((error: unknown) => {
-    interrupts(lease, error);
-    throw error;
-  });
-  if (permit.verdict === "waiting") lease.leave(`approval of tool ${call.tool}`);
-  if (permit.verdict === "rejected") throw new ToolRejected(permit.error ?? "");
-  if (permit.verdict === "busy") {
-    throw new Busy(
-      `tool ${call.tool} needs approval, but the task cannot wait while another step or tool ` +
-        "call is unfinished. Call it outside of steps and other tools",
+  run(work: () => unknown): Promise<unknown> {
+    return this.#lease.parallel.run(
+      this.#work,
+      () => this.#begin(),
+      (permit) => (permit.verdict === "run" ? this.#execute(work) : this.#replay(permit)),
     );
   }
-  return permit;
-}
 
-async function execute(
-  lease: Lease,
-  call: Call,
-  permit: Permit,
-  work: () => unknown,
-): Promise<unknown> {
-  const finish = (outcome: object) => send(lease, `tool-calls/${permit.call_id}/finish`, outcome);
-  let value: unknown;
-  try {
-    value = await work();
-  } catch (thrown) {
-    if (interrupts(lease, thrown)) throw thrown;
-    const cause = asError(thrown);
-    const error = storable(storable(cause.message).slice(0, MAX_ERROR_CHARACTERS - 5));
-    const outcome = { error, result: encode({ name: cause.name }) };
-    // The tool's own error says more than a failure to record it.
-    await finish(outcome).catch(() => undefined);
-    if (error === cause.message) throw cause;
-    return replay(outcome);
+  async #begin(): Promise<Permit> {
+    const [lease, { tool }] = [this.#lease, this.#request];
+    this.#work.waitsInPlace = Boolean(this.#request.wait);
+    let permit = await this.#ask();
+    for (let poll = 0; permit.verdict === "pending"; poll++) {
+      this.#work.waitsInPlace = true;
+      await sleep(Math.min(backoff(poll), 2), lease.signal);
+      // Without `wait`, the API suspends the task on the same approval.
+      if (lease.stopping.aborted || lease.stopReason !== undefined) delete this.#request.wait;
+      permit = await this.#ask();
+    }
+    this.#work.waitsInPlace = false;
+    this.#work.key = permit.call_id ?? "";
+    this.#work.identity = `${tool} ${this.#request.arguments} ${permit.occurrence}`;
+    if (permit.verdict === "waiting") {
+      if (permit.error) lease.logger.warn(`task ${lease.task.task_id} failed: ${permit.error}`);
+      lease.leave(`approval of tool ${tool}`);
+    }
+    if (permit.verdict === "rejected") throw new ToolRejected(permit.error ?? "");
+    if (permit.verdict === "busy") {
+      throw new Busy(
+        `tool ${tool} needs approval, but the task cannot wait while a step or another tool ` +
+          "call is unfinished. Call it outside of steps",
+      );
+    }
+    return permit;
   }
-  try {
-    const result = limited("result", encode(value, storable));
-    await finish({ result });
-    return replay({ result });
-  } catch (error) {
-    if (lease.signal.aborted) throw error;
-    if (error instanceof ApiError && !hasStatus(error, 400, 413, 422)) throw error;
-    // This is saved as the result, because an error would let the tool run again.
-    const reason = storable(asError(error).message);
-    const notice = `The tool ${call.tool} ran, but its result could not be saved: ${reason}`;
-    await finish({ result: encode(notice) });
-    return notice;
-  }
-}
 
-function replay({ result, error }: Pick<Permit, "result" | "error">): unknown {
-  const value: unknown = JSON.parse(result ?? "null");
-  if (typeof error !== "string") return value;
-  const name = (value as { name?: string } | null)?.name ?? "Error";
-  const rebuilt = new (ERROR_CLASSES.find((type) => type.name === name) ?? Error)(error);
-  if (rebuilt.name !== name) rebuilt.name = name;
-  throw rebuilt;
-}
-
-/** Notes an error that requeues or suspends the task. A framework would hand it to the model. */
-function interrupts(lease: Lease, error: unknown): boolean {
-  if (outcomeOfError(error)?.action === "report-failure") return false;
-  lease.interruption = asError(error);
-  return true;
-}
-
-/** Outlasts an outage of the API. Given an error, the model might call the tool again. */
-async function send<T>(lease: Lease, action: string, body: object): Promise<T> {
-  for (;;) {
+  async #ask(): Promise<Permit> {
+    const lease = this.#lease;
+    const request = async (): Promise<Permit> => {
+      lease.throwIfEnded();
+      await lease.logs.flush();
+      const permit = await beginCall(lease, this.#request);
+      this.#scheduleChanges(permit);
+      return permit;
+    };
     try {
-      return await lease.send<T>(action, body);
+      return await (this.#context ? lease.contexts.inOrder(request()) : request());
     } catch (error) {
-      if (!(error instanceof ApiError && error.transient) || error.status === 500) throw error;
-      await sleep(backoff(4), lease.signal);
+      this.#interrupts(error);
+      throw error;
     }
   }
+
+  #scheduleChanges({ extra }: Permit): void {
+    const [{ contexts }, context, { patches }] = [this.#lease, this.#context, extra];
+    if (!patches?.[0]) return;
+    if (!context) {
+      extra.problem = "it changed a context, and this call has none";
+      return;
+    }
+    contexts.schedule(patches[0], () => {
+      try {
+        contexts.of(context).replay(patches, this.#classes, this.#request.within ?? []);
+      } catch (error) {
+        // This may run in a parallel call, which must not start with a wrong context.
+        this.#lease.interruption ??= this.#cannotReplay(error);
+      }
+    });
+  }
+
+  #replay(record: ToolRecord): unknown {
+    this.#lease.throwIfEnded();
+    // A later step with the same key must not get the result of one inside this call.
+    for (const name of record.extra.steps ?? []) {
+      this.#lease.stepNames.add(name);
+      for (const outer of this.#lease.parallel.enclosing()) outer.steps?.push(name);
+    }
+    let value: unknown;
+    try {
+      value = restoreResult(record, this.#classes);
+    } catch (error) {
+      throw this.#lease.interrupt(this.#cannotReplay(error));
+    }
+    if (typeof record.error === "string") throw restoreError(record);
+    return value;
+  }
+
+  #cannotReplay(cause: unknown): Error {
+    return new StepRefused(
+      `tool ${this.#request.tool} cannot be replayed: ${asError(cause).message}. If the tool only ` +
+        "reads or sets state, give it replay: false. Otherwise move its side effect into a " +
+        "tool that returns plain data",
+    );
+  }
+
+  async #execute(work: () => unknown): Promise<unknown> {
+    if (this.#context) this.#lease.throwIfEnded();
+    const stop =
+      this.#context && this.#lease.contexts.of(this.#context).watch(this.#work.key, this.#classes);
+    let value: unknown;
+    let error: Error | undefined;
+    try {
+      value = await work();
+    } catch (thrown) {
+      this.#interrupts(thrown);
+      error = asError(thrown);
+    }
+    const patches = unlessEmpty(stop?.() ?? []);
+    if (this.#work.interruption) throw this.#work.interruption;
+    const record = error ? recordError(error) : recordResult(value, this.#classes);
+    record.extra.patches = patches;
+    record.extra.steps = unlessEmpty(this.#work.steps ?? []);
+    if (error) {
+      // The tool's own error says more than a failure to record it.
+      await this.#finish(record).catch(() => undefined);
+      throw record.error === error.message ? error : restoreError(record);
+    }
+    await this.#finish(record);
+    const isReplayed = this.#request.replay && record.extra.problem === undefined;
+    return isReplayed ? restoreResult(record, this.#classes) : value;
+  }
+
+  async #finish(record: ToolRecord): Promise<void> {
+    try {
+      await finishCall(this.#lease, this.#work.key, record);
+    } catch (error) {
+      if (!(error instanceof RangeError || hasStatus(error, 400, 413, 422))) throw error;
+      await finishCall(this.#lease, this.#work.key, Object.assign(record, recordProblem(error)));
+    }
+    const problem = record.extra.problem ?? record.extra.patches?.find((it) => it.problem)?.problem;
+    if (problem && this.#request.replay)
+      this.#lease.logger.warn(this.#cannotReplay(problem).message);
+  }
+
+  /** Notes an error that requeues or suspends the task. A framework would hand it to the model. */
+  #interrupts(error: unknown): void {
+    if (outcomeOfError(error)?.action !== "report-failure") this.#lease.interrupt(asError(error));
+  }
 }
 
-function asError(thrown: unknown): Error {
-  if (thrown instanceof Error) return thrown;
-  return new Error(typeof thrown === "string" ? thrown : JSON.stringify(thrown));
-}
-
-function argumentsText(input: unknown): string {
-  const value: unknown = JSON.parse(encode(input ?? {}, storable));
-  return canonical(typeof value === "object" && !Array.isArray(value) ? value : { input: value });
-}
-
-function canonical(value: unknown): string {
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
-  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return `{${members.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item)}`).join(",")}}`;
-}
-
-function limited(name: string, text: string): string {
-  const { length } = new TextEncoder().encode(text);
-  if (length <= MAX_BYTES) return text;
-  throw new RangeError(`${name} must be at most 1 MiB as JSON, not ${length} bytes`);
+function unlessEmpty<T>(items: T[]): T[] | undefined {
+  return items.length > 0 ? items : undefined;
 }

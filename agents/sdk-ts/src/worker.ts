@@ -118,7 +118,8 @@ export class Worker<Payload> {
         await this.#nextTaskEnd();
         continue;
       }
-      const leases = (await this.#claim(room)).map((it) => new Lease(this.api, it, this.logger));
+      const tasks = await this.#claim(room);
+      const leases = tasks.map((it) => new Lease(this.api, it, this.logger, this.#stopping.signal));
       if (this.#isStopping()) await Promise.all(leases.map((lease) => this.#release(lease)));
       else for (const lease of leases) void this.#work(lease);
     }

@@ -67,6 +67,22 @@ export async function eventually(condition) {
   }
 }
 
+/** Waits for a task's pending approval request. */
+export function pending(taskId) {
+  return eventually(async () => {
+    const { items } = await admin("GET", "/approvals?status=PENDING&limit=200");
+    return items.find((item) => item.subject_id === taskId);
+  });
+}
+
+export async function decide(taskId, decision) {
+  const approval = await pending(taskId);
+  const supervisor = { Authorization: `Bearer ${setting("DEVART_TOKEN")}` };
+  const body = { decision, comment: "Ada decided." };
+  await call(supervisor, "POST", `/approvals/${approval.id}/decision`, body);
+  return approval;
+}
+
 /** Starts an agent as a process that ends with the test at the latest. */
 export function start(test, key, program, parameters, options = {}) {
   const env = { ...process.env, DEVART_API_KEY: key };

@@ -3,16 +3,7 @@ import { randomUUID } from "node:crypto";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import OpenAI from "openai";
-import { admin, assertTask, call, register, setting } from "./support.mjs";
-
-async function decide(taskId, decision) {
-  const { items } = await admin("GET", "/approvals?status=PENDING&limit=200");
-  const approval = items.find((item) => item.subject_id === taskId);
-  const supervisor = { Authorization: `Bearer ${setting("DEVART_TOKEN")}` };
-  const body = { decision, comment: "Ada decided." };
-  await call(supervisor, "POST", `/approvals/${approval.id}/decision`, body);
-  return approval;
-}
+import { admin, assertTask, decide, register } from "./support.mjs";
 
 describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   it("replays results and errors, and runs an approved call once", async () => {
@@ -36,7 +27,7 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
     await assertTask(id, { status: "DONE", retry_count: 0 });
     assert.equal(JSON.stringify(seen[0]), JSON.stringify(seen[1]));
     assert.notDeepEqual(seen[0][0], seen[0][1]);
-    assert.match(seen[0][3], /huge ran, but .* 1 MiB/);
+    assert.equal(seen[0][3].length, 2 ** 20);
     assert.deepEqual([sent, warnings], [["é", ""], []]);
   });
 

@@ -1,0 +1,80 @@
+// The routes for tool calls, on the current API and on that of 0.5.0.
+import { ApiError, hasStatus, StepRefused } from "./errors.js";
+import type { Lease } from "./lease.js";
+import { backoff, sleep } from "./runtime.js";
+import type { Api } from "./schema.js";
+import { limited, type ToolRecord } from "./tool-record.js";
+
+export type ToolRequest = Omit<Api["NewToolCall"], "lease_token">;
+export type Permit = Omit<Api["ToolCallPermit"], "extra"> & ToolRecord;
+
+// 0.5.0 has no field `extra`, so there the whole record goes into the result, under this key.
+const ENVELOPE = "devart:record";
+
+export async function beginCall(lease: Lease, request: ToolRequest): Promise<Permit> {
+  const begin = (body: ToolRequest) => send<Api["ToolCallPermit"]>(lease, "tool-calls", body);
+  const permit = await begin(request).catch(async (error: unknown) => {
+    if (!isUnknownField(error)) throw error;
+    if (request.wait || request.replay === false) {
+      throw needsUpgrade(
+        lease,
+        `the option ${request.wait ? "wait" : "replay"} of tool ${request.tool}`,
+      );
+    }
+    const { tool, arguments: text, occurrence, effect, approval } = request;
+    return {
+      ...(await begin({ tool, arguments: text, occurrence, effect, approval })),
+      occurrence,
+    };
+  });
+  if (permit.result?.startsWith(`{"${ENVELOPE}":`)) {
+    return { ...permit, ...(JSON.parse(permit.result) as { [ENVELOPE]: ToolRecord })[ENVELOPE] };
+  }
+  return { ...permit, extra: JSON.parse(permit.extra ?? "{}") as ToolRecord["extra"] };
+}
+
+export async function finishCall(lease: Lease, id: string, record: ToolRecord): Promise<void> {
+  const finish = (body: object) => send(lease, `tool-calls/${id}/finish`, body);
+  const enveloped = () =>
+    finish({ error: record.error, result: JSON.stringify({ [ENVELOPE]: record }) });
+  const extra = limited("types and context changes", JSON.stringify(record.extra));
+  try {
+    // A result that looks like an envelope must not be read as one.
+    if (record.result?.startsWith(`{"${ENVELOPE}":`)) await enveloped();
+    else await finish({ ...record, extra: extra === "{}" ? undefined : extra });
+  } catch (error) {
+    if (!isUnknownField(error)) throw error;
+    await enveloped();
+  }
+}
+
+export async function yieldCall(lease: Lease, id: string): Promise<void> {
+  await send(lease, `tool-calls/${id}/yield`, {}).catch((error: unknown) => {
+    const isUnknownPath = hasStatus(error, 404) && error.message.includes("nothing at this path");
+    throw isUnknownPath
+      ? needsUpgrade(lease, "a wait inside a tool")
+      : lease.interrupt(error as Error);
+  });
+}
+
+function isUnknownField(error: unknown): boolean {
+  return hasStatus(error, 400, 422) && error.message.includes("unknown field");
+}
+
+function needsUpgrade(lease: Lease, feature: string): Error {
+  return lease.interrupt(
+    new StepRefused(`${feature} needs devart 0.6.0 or later: upgrade the server`),
+  );
+}
+
+/** Outlasts an outage of the API. Given an error, the model might call the tool again. */
+async function send<T>(lease: Lease, action: string, body: object): Promise<T> {
+  for (;;) {
+    try {
+      return await lease.send<T>(action, body);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.transient) || error.status === 500) throw error;
+      await sleep(backoff(4), lease.signal);
+    }
+  }
+}
