@@ -55,7 +55,7 @@ test("a task's timeline shows its calls, and a call shows its new messages, repl
   messages.push(message, { role: "tool", tool_call_id: message.tool_calls[0].id, content: "-3 degrees" });
   const { usage } = await complete();
 
-  await timeline.getByRole("button", { name: "Call to smart" }).nth(1).click();
+  await timeline.getByRole("button", { name: "Call 2 to smart" }).click();
   const call = page.getByRole("complementary");
   const sent = call.getByRole("list", { name: "Messages" });
   await sent.getByText("get_weather").waitFor();

@@ -26,7 +26,7 @@ await page.goto(run, SETTLED);
 await shoot("run");
 await page.goto(`/tasks/${runTaskWithCalls()}`, SETTLED);
 await page.setViewportSize({ width: 1200, height: 830 });
-await page.getByRole("button", { name: "Call to" }).last().waitFor();
+await page.getByRole("button", { name: /Call \d+ to/ }).last().waitFor();
 await shoot("calls");
 await browser.close();
 

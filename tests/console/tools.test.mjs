@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { API_URL, ask, signedIn, sql, until } from "./surroundings.mjs";
+import { API_URL, ask, isLive, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
 
 const { GATEWAY_URL } = process.env;
 
-const agent = JSON.parse(sql("select devart.register_agent('support')"));
+const agent = JSON.parse(sql("select devart.register_agent('support', capabilities => '{my-laptop}')"));
 sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4)");
 const page = await signedIn("admin", "/tools");
 const timeline = page.getByRole("list", { name: "Task timeline" });
@@ -33,8 +33,8 @@ function claim() {
   const send = (path, body) =>
     post(`${API_URL}/api/tasks/${id}/${path}`, { "x-agent-key": agent.api_key }, { lease_token, ...body });
   return {
-    model: (content, model = "smart") =>
-      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [{ role: "user", content }] }),
+    model: (content, model = "smart", before = []) =>
+      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [...before, { role: "user", content }] }),
     server: (params) => post(`${GATEWAY_URL}/mcp/clock`, bearer, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
     /** Without a result, the call stays unfinished. Returns the verdict. */
     async tool(call, result) {
@@ -129,8 +129,8 @@ test("a tool call is approved with its exact arguments, and the timeline reads a
   await timeline.getByText('"datetime"').waitFor();
   const rows = await timeline.getByRole("listitem").allInnerTexts();
   assert.deepEqual(rows.map((row) => row.split("\n")[0]), [
-    ...["To do", "Attempt 1", "Call to smart", "look_up", "Call to smart", "send_email", "Approval of send_email"],
-    ...["To do", "Attempt 2", "Replay of smart", "Replay of look_up", "Call to smart", "send_email"],
+    ...["To do", "Attempt 1", "Call 1 to smart", "look_up", "Call 2 to smart", "send_email", "Approval of send_email"],
+    ...["To do", "Attempt 2", "Replay of call 1", "Replay of look_up", "Call 3 to smart", "send_email"],
     "clock/get_current_time",
   ]);
   assert.match(rows[3], /A-17.*<i>Shipped<\/i>/s);
@@ -178,13 +178,151 @@ test("a call whose outcome is unknown shows its arguments, and is marked as done
   assert.equal(await claim().tool(pay), "waiting");
 
   await page.goto("/inbox");
-  await page.getByRole("group", { name: "Arguments" }).getByText("R-204").waitFor();
+  const asked = page.locator("section", { hasText: "Call that may have run" });
+  await asked.getByRole("group", { name: "Arguments" }).getByText("R-204").waitFor();
+  await page.getByRole("list", { name: "Earlier runs of this tool" }).getByText("Outcome unknown").waitFor();
   await inspect(page, "inbox-unknown-outcome");
   await decide("Mark call as done");
   await isQueued(task);
   const last = claim();
   assert.equal(await last.tool(pay), "replay");
   last.complete({});
+});
+
+const notify = (text) => ({ tool: "notify", arguments: JSON.stringify({ text, to: "ann@example.org" }), effect: "once" });
+
+/** Creates a task whose second attempt rewords a `once` call, and opens the decision about it. */
+async function reworded() {
+  const task = sql("select id from devart.create_task('Notify the customer')");
+  const first = claim();
+  await first.model("It is 10:00");
+  await first.tool(notify("Your order has shipped."), "Message 1 sent");
+  await first.release();
+  const second = claim();
+  await second.model("It is 10:05");
+  assert.equal(await second.tool(notify("We shipped your order.")), "waiting");
+  await page.goto("/inbox");
+  await page.getByRole("list", { name: "Already ran" }).getByText("Your order has shipped.").waitFor();
+  await page.getByRole("group", { name: "Arguments" }).getByText("We shipped your order.").waitFor();
+  return task;
+}
+
+test("a possible repeat shows both calls, and the earlier result is used", async () => {
+  const task = await reworded();
+  assert.equal(await page.getByRole("article").getByRole("button", { name: /standing|Approve|Reject|Request changes/ }).count(), 0);
+  await inspect(page, "inbox-repeat");
+  await page.keyboard.press("a");
+  await page.keyboard.press("u");
+  await page.getByText("Using the earlier result:").waitFor();
+  await isQueued(task);
+  const last = claim();
+  await last.model("It is 10:10");
+  assert.equal(await last.tool(notify("It is on its way.")), "replay");
+  last.complete({});
+
+  await page.goto(`/tasks/${task}`);
+  await timeline.getByRole("button", { name: "Replay of notify" }).waitFor();
+  await timeline.getByText("Not run: the earlier result was used").waitFor();
+  assert.doesNotMatch(await timeline.innerText(), /Approved|Rejected/);
+  await inspect(page, "task-earlier-result");
+});
+
+test("a possible repeat runs too if the approver says so", async () => {
+  const task = await reworded();
+  await decide("Run this one too");
+  await isQueued(task);
+  const last = claim();
+  await last.model("It is 10:05");
+  assert.equal(await last.tool(notify("We shipped your order."), "Message 2 sent"), "run");
+  last.complete({});
+});
+
+test("a changed request is marked, and its task is run again and forked", async () => {
+  const task = sql("select id from devart.create_task('Answer the ticket')");
+  const system = (content) => [{ role: "system", content }];
+  const first = claim();
+  await first.model("Where is my order?", "smart", system("Be brief."));
+  await first.tool(notify("It has shipped."), "Sent");
+  await first.release();
+  const second = claim();
+  await second.model("Where is my order?", "smart", system("Be polite."));
+  await second.tool(notify("It has shipped."));
+  await second.model("Close the ticket");
+  second.complete("Closed");
+
+  await page.goto(`/tasks/${task}`);
+  const changed = "Replayed, although the request changed: the system prompt";
+  await timeline.getByText(changed).waitFor();
+  await timeline.getByRole("button", { name: "Replay of call 1" }).click();
+  await page.getByRole("complementary").getByText(changed).waitFor();
+  await inspect(page, "call-request-changed");
+  await page.keyboard.press("Escape");
+
+  const dialog = page.getByRole("dialog");
+  await decide("Run again");
+  await dialog.getByText(/2 model calls, which cost \$0\.0*[1-9]/).waitFor();
+  await dialog.getByText("Run-once tools: notify", { exact: true }).waitFor();
+  await inspect(page, "task-run-again");
+  await dialog.getByRole("button", { name: "Run again" }).click();
+  await dialog.waitFor({ state: "detached" });
+  const copy = claim();
+  assert.equal(await copy.tool(notify("It has shipped."), "Sent"), "run");
+  copy.complete({});
+
+  await timeline.getByRole("button", { name: "Fork from here" }).last().click();
+  await page.getByRole("dialog", { name: "Fork from call 2" }).getByLabel("Capability").fill("my-laptop");
+  await inspect(page, "task-fork");
+  await decide("Fork task");
+  await page.getByText("Original task").waitFor();
+  await page.getByText("my-laptop", { exact: true }).waitFor();
+  const original = await page.getByRole("link", { name: "Answer the ticket" }).getAttribute("href");
+  assert.ok(original.includes(task), original);
+  const fork = claim();
+  await fork.model("Where is my order?", "smart", system("Be brief."));
+  fork.complete({});
+  await decide("Run again");
+  await dialog.getByText(/^1 model call .*this fork/).waitFor();
+  await dialog.getByText("Run-once tools: notify").waitFor();
+  await page.keyboard.press("Escape");
+  await inspect(page, "task-forked");
+
+  for (const [role, promptRole] of [["supervisor", "admin"], ["viewer", "viewer"]]) {
+    sql(`update devart.projects set prompt_role = '${promptRole}'`);
+    const other = await signedIn(role, `/tasks/${task}`);
+    await other.getByRole("button", { name: "Call 2 to smart" }).waitFor();
+    assert.equal(await other.getByRole("button", { name: "Fork from here" }).count(), 0, role);
+    await other.close();
+  }
+});
+
+test("an approval that waits in place is reached from its task, and shows an earlier run of 8 MB", async () => {
+  await startRealtime();
+  const task = sql("select id from devart.create_task('Send the newsletter')");
+  const attempt = claim();
+  const long = `${"word ".repeat(1_600_000)}The end`;
+  await attempt.tool(notify(long), long);
+  await page.goto(`/tasks/${task}`);
+  await page.getByRole("region", { name: "Why is it not done?" }).waitFor();
+  await isLive(page);
+  const call = { ...notify("One correction."), approval: true, wait: 600 };
+  assert.equal(await attempt.tool(call), "pending");
+
+  const review = page.getByRole("link", { name: "Review in the inbox" });
+  await review.waitFor();
+  await inspect(page, "task-waits-in-place");
+  await review.click();
+  const earlier = page.getByRole("list", { name: "Earlier runs of this tool" });
+  // The page before the first is the last.
+  await earlier.getByRole("button", { name: "Previous page" }).first().click();
+  await earlier.getByText("The end").waitFor();
+  assert.ok((await earlier.textContent()).length < 300_000);
+  await earlier.getByRole("button", { name: "Previous page" }).last().click();
+  await earlier.getByText("The end").nth(1).waitFor();
+  await inspect(page, "inbox-earlier-runs");
+  await decide("Approve");
+  await page.getByText("Approved:").waitFor();
+  assert.equal(await attempt.tool(call, "Sent"), "run");
+  attempt.complete({});
 });
 
 test("an approver changes the amount of a budget request", async () => {

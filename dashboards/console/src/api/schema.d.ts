@@ -6145,6 +6145,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/fork": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Fork a task */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["TaskFork"];
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Task"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/gateway": {
         parameters: {
             query?: never;
@@ -6392,6 +6433,43 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["PullRequest"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/record": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Export a task's record */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": Record<string, never>;
                     };
                 };
             };
@@ -7034,6 +7112,47 @@ export interface paths {
             };
             responses: {
                 /** @description Saved */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/tool-calls/{call_id}/yield": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Allow a wait inside a tool call */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    call_id: string;
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["ToolCallYield"];
+                };
+            };
+            responses: {
+                /** @description Allowed */
                 204: {
                     headers: {
                         [name: string]: unknown;
@@ -11456,6 +11575,12 @@ export interface components {
             key_id: string | null;
             model_asked: string;
             model_used: string;
+            /**
+             * Format: int32
+             * @description Its number among the task's successful calls; a replay has its original's. A list has it
+             *     only with `task_id`.
+             */
+            number: number | null;
             outcome: components["schemas"]["ModelCallOutcome"];
             /** Format: int32 */
             output_cap: number | null;
@@ -11472,6 +11597,8 @@ export interface components {
             replay_of: string | null;
             /** @description An earlier call's stored response was returned, for free. */
             replayed: boolean;
+            /** @description What had changed in a request that was replayed nevertheless, such as "the system prompt". */
+            request_changes: string | null;
             /** @description `chat`, `responses`, `messages` or `embeddings`. */
             route: string;
             /**
@@ -12021,7 +12148,7 @@ export interface components {
         NewToolCall: {
             /** @description Whether a user must approve the call. Implies the effect `once`. */
             approval?: boolean;
-            /** @description The JSON text of an object, with sorted keys and no spaces; at most 1 MiB. */
+            /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
             arguments: string;
             effect?: components["schemas"]["StepEffect"];
             /** Format: uuid */
@@ -12031,7 +12158,19 @@ export interface components {
              * @description The call's number among this attempt's calls with the same tool and arguments.
              */
             occurrence: number;
+            /** @description With false, the tool runs in every attempt. */
+            replay?: boolean | null;
+            /** @description The keys of the steps that this attempt has replayed. */
+            replayed_steps?: string[] | null;
             tool: string;
+            /**
+             * Format: int32
+             * @description The seconds to wait in place for an approval. Any value, even 0, allows the verdict
+             *     `pending`.
+             */
+            wait?: number | null;
+            /** @description The keys of the enclosing steps, and the ids of the enclosing tool calls. */
+            within?: string[] | null;
         };
         /** @description A rule to add or change. */
         NewToolRule: {
@@ -12850,6 +12989,12 @@ export interface components {
                 key_id: string | null;
                 model_asked: string;
                 model_used: string;
+                /**
+                 * Format: int32
+                 * @description Its number among the task's successful calls; a replay has its original's. A list has it
+                 *     only with `task_id`.
+                 */
+                number: number | null;
                 outcome: components["schemas"]["ModelCallOutcome"];
                 /** Format: int32 */
                 output_cap: number | null;
@@ -12866,6 +13011,8 @@ export interface components {
                 replay_of: string | null;
                 /** @description An earlier call's stored response was returned, for free. */
                 replayed: boolean;
+                /** @description What had changed in a request that was replayed nevertheless, such as "the system prompt". */
+                request_changes: string | null;
                 /** @description `chat`, `responses`, `messages` or `embeddings`. */
                 route: string;
                 /**
@@ -14975,6 +15122,16 @@ export interface components {
             tasks: number;
             usual_usd: components["schemas"]["Usd"];
         };
+        /** @description Where a fork begins, and who runs it. */
+        TaskFork: {
+            /** @description The fork's required capabilities; by default the original's. */
+            capabilities?: string[] | null;
+            /**
+             * Format: int32
+             * @description The `number` of the first model call that is made again.
+             */
+            from_call: number;
+        };
         /** @description A task's history, oldest first, and its charges. */
         TaskHistory: {
             /** @description The task's latest charges, at most 200. */
@@ -15195,9 +15352,11 @@ export interface components {
         ToolCallEnd: {
             /** @description Cut at 10,000 characters. */
             error?: string | null;
+            /** @description JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged. */
+            extra?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description JSON text, at most 1 MiB. A replay returns it unchanged. */
+            /** @description JSON text, at most 8 MiB. A replay returns it unchanged. */
             result?: string | null;
         };
         /**
@@ -15212,13 +15371,26 @@ export interface components {
             /** Format: uuid */
             call_id: string | null;
             error: string | null;
+            /** @description The `extra` that was saved with a replayed outcome. */
+            extra: string | null;
+            /**
+             * Format: int32
+             * @description The call's number among the identical calls of all attempts.
+             */
+            occurrence: number;
             result: string | null;
             /**
              * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
              *     give `error` to the model. `busy`: repeat the request when the task's other steps have
-             *     finished. `waiting`: the task awaits approval, and the lease has ended.
+             *     finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
+             *     the lease has ended, and the task awaits approval or has failed with `error`.
              */
             verdict: string;
+        };
+        /** @description The lease under which a tool call runs. */
+        ToolCallYield: {
+            /** Format: uuid */
+            lease_token: string;
         };
         /** @description All tool servers, tools and rules. */
         ToolCatalog: {

@@ -54,3 +54,8 @@ it("whatever may be any JSON in an answer is exact", () => {
   expect(names).toContain("payload");
   expect([...names].filter((name) => !freeMembers.has(name))).toEqual([]);
 });
+
+it.each(["\n", "\\", '"'])("reads 8 MiB of escaped %j beside an exact number", (character) => {
+  const text = `["",${JSON.stringify(JSON.stringify(character.repeat(4 * 1024 * 1024)))},9007199254740993]`;
+  expect(writeJson(readJson(text)) === text).toBe(true);
+}, 60_000);

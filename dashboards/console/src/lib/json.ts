@@ -25,7 +25,9 @@ export class ExactNumber {
   }
 }
 
-const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+/** Lazy, because a group that repeats for each escape overflows the stack on megabytes of them. */
+export const jsonStrings = /"[^]*?(?<!\\)(?:\\\\)*"/g;
+const tokens = new RegExp(`${jsonStrings.source}|-?\\d[\\d.eE+-]*`, "g");
 /** Whether a text may have a number that is changed: sixteen digits, or an exponent. */
 const mayChange = /[\d.]{16}|(?:^|[\s:,[])-?[\d.]+[eE]/;
 

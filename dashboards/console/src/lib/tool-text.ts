@@ -1,4 +1,4 @@
-import { isObject, readJson, writeJson } from "./json";
+import { isObject, jsonStrings, readJson, writeJson } from "./json";
 
 export interface Argument {
   name: string;
@@ -9,7 +9,7 @@ export interface Argument {
 
 const MOST_ARGUMENTS = 100;
 
-const countStrings = (json: string) => json.match(/"[^"\\]*(?:\\.[^"\\]*)*"/g)?.length ?? 0;
+const countStrings = (json: string) => json.match(jsonStrings)?.length ?? 0;
 
 /** A tool call's arguments as fields. Null if fields cannot show all of the text. */
 export function argumentsOf(json: string): Argument[] | null {

@@ -40,6 +40,8 @@ export const texts = {
 
   callTo: (model: string) => `Call to ${model}`,
   replayOf: (model: string) => `Replay of ${model}`,
+  numberedCall: (number: number, model: string) => `Call ${number} to ${model}`,
+  numberedReplay: (number: number) => `Replay of call ${number}`,
   provider: "Provider",
   fallbackFor: (model: string) => `fallback for ${model}`,
   noModel: "an unnamed model",
@@ -51,11 +53,22 @@ export const texts = {
   streamed: "Streamed",
   replayed: "Replayed",
   replayedTitle: "Replayed from an earlier call at no cost",
+  changedTitle: (changes: string) => `Replayed, although the request changed: ${changes}`,
+  changedBody: "The messages below are those of the original call.",
   original: "View the original call",
   estimatedTitle: "The cost is an estimate, because the provider's usage report did not arrive",
   partlyPricedTitle: "Part of this call's usage has no price and was not charged",
   cutTitle: (cap: number | null | undefined) =>
     `The reply was cut off at ${formatCount(cap)} tokens, because the gateway lowered the output limit`,
+
+  fork: "Fork from here",
+  forkTitle: (number: number) => `Fork from call ${number}`,
+  forkBody: (number: number) =>
+    `Creates a task that replays everything before call ${number} at no cost, then pays for its own calls. It inherits no approvals, and asks before it repeats a run-once tool. The original is not changed.`,
+  forkAction: "Fork task",
+  forked: "Task forked",
+  capability: "Capability",
+  capabilityHint: "Sends the fork to an agent with this capability, such as your own. Leave empty to keep the original's.",
 
   newMessages: "New messages",
   messages: "Messages",

@@ -74,6 +74,8 @@ export const texts = {
     stuck: "Stuck task",
   },
   toolCall: "Tool call",
+  mayRepeat: (tool: string) => `Call the tool ${tool} again?`,
+  repeatedCall: "Possible repeat",
   paused: "Work is paused",
   stops: {
     all: "All work is stopped",

@@ -1,4 +1,6 @@
-import { postCommand } from "@/lib/format";
+import { formatCount, postCommand } from "@/lib/format";
+
+const modelCalls = (count: number) => (count === 1 ? "1 model call" : `${formatCount(count)} model calls`);
 
 export const texts = {
   title: "Tasks",
@@ -85,10 +87,20 @@ export const texts = {
   reason: "Reason",
   retry: "Retry",
   retried: "Task requeued",
-  replay: "Replay",
-  replayTitle: "Replay task",
-  replayBody: "Creates a copy of this task with the payload below. The original is not changed.",
-  replayed: "Replayed as a new task",
+  runAgain: "Run again",
+  runAgainTitle: "Run this task again?",
+  runAgainBody:
+    "Creates a copy that starts from the beginning. It pays for every model call and repeats every side effect, including those of child tasks. The original is not changed.",
+  runningAgain: "Running again as a new task",
+  repeats: {
+    title: "What will be repeated",
+    none: "This task has recorded no model calls and no run-once tools or steps",
+    paid: (count: number) => `${modelCalls(count)}, which cost`,
+    inherited: (count: number) => `${modelCalls(count)} that this fork replayed at no cost`,
+    tools: (names: string[]) => `Run-once tools: ${names.join(", ")}`,
+    steps: (keys: string[]) => `Run-once steps: ${keys.join(", ")}`,
+    partial: (most: number) => `Possibly more: at most ${formatCount(most)} calls and as many steps were counted`,
+  },
   remove: "Delete",
   removeTitle: (title: string) => `Delete “${title}”?`,
   removeBody: "Its history and charges are kept.",
@@ -138,6 +150,7 @@ export const texts = {
     money: "Budget",
     people: "A user's decision",
   },
+  needsDecision: "This task is waiting for an approval",
   decide: "Review in the inbox",
 
   pullRequest: {
@@ -247,7 +260,7 @@ export const texts = {
   instead: "fallback for",
 
   moreHistory: "Show more",
-  replayOf: "Replay of",
+  original: "Original task",
   parent: "Parent task",
   capabilities: "Required capabilities",
   cost: "Cost so far",

@@ -57,6 +57,7 @@ export const texts = {
   approved: "Approved",
   replayOf: (tool: string) => `Replay of ${tool}`,
   replayed: "Replayed: the tool did not run again.",
+  reused: "Not run: the earlier result was used",
   approvalOf: (tool: string) => `Approval of ${tool}`,
   outcomes: {
     running: "Running",

@@ -3,6 +3,7 @@ import { useEffect, useState } from "react";
 import { cx } from "@/lib/cx";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
+import { useTextPages } from "./text-pages";
 import { toast } from "./toast";
 import { Tooltip } from "./tooltip";
 
@@ -80,9 +81,11 @@ export function ShortId({ id, short = id.length > 12 ? id.slice(-8) : id, classN
 
 /** Text as it is, with copy: a command, a key, a log. `wraps`: a single line wraps too. */
 export function Code({ text, language, wraps = false }: { text: string; language?: string; wraps?: boolean }) {
+  const { shown, pager } = useTextPages(text);
   const isLine = !wraps && !text.includes("\n");
   return (
     <div className="relative min-w-0 rounded bg-sunken">
+      {pager}
       <pre
         // Long ones are scrolled by keyboard, too.
         // eslint-disable-next-line jsx-a11y/no-noninteractive-tabindex
@@ -93,7 +96,7 @@ export function Code({ text, language, wraps = false }: { text: string; language
           isLine ? "whitespace-pre" : "break-words whitespace-pre-wrap",
         )}
       >
-        {text}
+        {shown}
       </pre>
       <div className="absolute top-1 right-1 rounded bg-sunken">
         <Copy text={text} />

@@ -4,6 +4,7 @@ import { pieces, spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { Callout } from "./callout";
 import { Copy } from "./copy";
+import { useTextPages } from "./text-pages";
 
 const MOST_PIECES = 1_000;
 
@@ -11,9 +12,10 @@ const MOST_PIECES = 1_000;
  * An action as it will happen, byte by byte: all of it, nothing cut off at the right, and with what is
  * invisible in it marked.
  */
-export function ExactText({ action }: { action: Schemas["Action"] }) {
+export function ExactText({ action, pageSize }: { action: Schemas["Action"]; pageSize?: number }) {
   const text = typeof action === "string" ? action : action.base64;
-  const found = useMemo(() => (typeof action === "string" ? pieces(action) : []), [action]);
+  const { shown, pager } = useTextPages(text, typeof action === "string" ? pageSize : Infinity);
+  const found = useMemo(() => (typeof action === "string" ? pieces(shown) : []), [action, shown]);
   const hidden = found.filter((piece) => piece.code !== null);
   const count = hidden.reduce((sum, piece) => sum + piece.times, 0);
   return (
@@ -23,14 +25,15 @@ export function ExactText({ action }: { action: Schemas["Action"] }) {
       )}
       {count > 0 && <Callout tone="person" title={texts.hidden(count)} />}
       <div className="relative rounded bg-sunken">
+        {pager}
         <pre
           dir="ltr"
           className="min-h-9 py-2 pr-10 pl-3 font-mono text-xs leading-5 wrap-anywhere whitespace-pre-wrap"
         >
           {found.length > MOST_PIECES
-            ? spelledOut(text)
+            ? spelledOut(shown)
             : found.length === 0
-              ? text
+              ? shown
               : found.map((piece, at) =>
                   piece.code === null ? (
                     piece.text

@@ -14,7 +14,8 @@ export function callWord({ outcome }: Pick<ModelCall, "outcome">): string {
   return texts.outcomes[outcome] ?? outcome;
 }
 
-export function callTitle({ model_used, replayed }: Pick<ModelCall, "model_used" | "replayed">): string {
+export function callTitle({ model_used, replayed, number }: Pick<ModelCall, "model_used" | "replayed" | "number">): string {
+  if (number) return replayed ? texts.numberedReplay(number) : texts.numberedCall(number, model_used);
   return replayed ? texts.replayOf(model_used) : texts.callTo(model_used || texts.noModel);
 }
 

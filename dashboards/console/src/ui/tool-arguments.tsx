@@ -3,6 +3,10 @@ import { spelledOut } from "@/lib/hidden";
 import { argumentsOf } from "@/lib/tool-text";
 import { texts } from "@/texts/tools";
 import { ExactText } from "./exact-text";
+import { PAGE_CHARACTERS } from "./text-pages";
+
+/** For each field of arguments that together exceed a page. */
+const SHORT_PAGE = 5_000;
 
 /** A tool call's complete arguments, one field each. */
 export function ToolArguments({ json }: { json: string | null }) {
@@ -20,7 +24,7 @@ export function ToolArguments({ json }: { json: string | null }) {
               <span className="text-muted">{isString ? texts.string : texts.json}</span>
             </dt>
             <dd>
-              <ExactText action={text} />
+              <ExactText action={text} pageSize={json.length > PAGE_CHARACTERS ? SHORT_PAGE : undefined} />
             </dd>
           </div>
         ))}

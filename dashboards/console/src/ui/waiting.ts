@@ -41,7 +41,13 @@ export function toolOf({ approval }: Pick<InboxItem, "approval">): { name: strin
   return tool && tool_call_id ? { name: tool, callId: tool_call_id } : null;
 }
 
+/** The ids of the earlier runs that a tool call may repeat. Empty for an ordinary approval. */
+export function repeatedCalls({ approval }: Pick<InboxItem, "approval">): string[] {
+  return ((approval?.detail ?? {}) as { repeats?: string[] }).repeats ?? [];
+}
+
 export function matterWord(item: Pick<InboxItem, "kind" | "approval">): string {
+  if (repeatedCalls(item).length > 0) return texts.repeatedCall;
   return toolOf(item) ? texts.toolCall : texts.matters[matterOf(item)];
 }
 
@@ -53,6 +59,9 @@ export function matterMark(item: Pick<InboxItem, "kind" | "approval">): State {
 export function itemTitle(item: InboxItem): string {
   const { approval } = item;
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
+  const tool = toolOf(item);
+  // Its summary speaks of approving and rejecting, which have other names here.
+  if (tool && repeatedCalls(item).length > 0) return texts.mayRepeat(tool.name);
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;
   return (
     filled(approval?.summary) ??

@@ -138,7 +138,7 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
                 <div className={look}>{row}</div>
               )}
               {!isOpen && span.note && (
-                <div className="pb-2" style={{ paddingLeft: (span.depth ?? 0) * 16 + 24 }}>
+                <div className="pb-2 empty:hidden" style={{ paddingLeft: (span.depth ?? 0) * 16 + 24 }}>
                   {span.note}
                 </div>
               )}

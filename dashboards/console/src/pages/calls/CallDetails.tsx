@@ -15,6 +15,7 @@ import {
   Money,
   Time,
 } from "@/ui";
+import { ForkButton } from "@/ui/fork-task";
 import { callMark, callTitle, callWord, usageOf } from "@/ui/model-call";
 import { requestMessages, responseMessages } from "./conversation";
 import { MessageList } from "./MessageList";
@@ -41,6 +42,7 @@ export default function CallDetails({ id }: DetailsProps) {
           <Time at={found.created_at} />
         </>
       )}
+      actions={(found) => <ForkButton call={found} />}
     >
       {(found) => (
         <>
@@ -66,7 +68,8 @@ function Notes({ call }: { call: Call }) {
         </Callout>
       )}
       {call.replayed && (
-        <Callout tone="info" title={texts.replayedTitle}>
+        <Callout tone="info" title={call.request_changes ? texts.changedTitle(call.request_changes) : texts.replayedTitle}>
+          {call.request_changes && call.request != null && <p>{texts.changedBody}</p>}
           {call.replay_of && (
             <EntityLink kind="call" id={call.replay_of} className="text-accent-ink">
               {texts.original}

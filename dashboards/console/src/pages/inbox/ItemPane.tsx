@@ -12,7 +12,7 @@ import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
 import type { Answer } from "./send";
-import { useToolCall } from "./ToolAsked";
+import { useToolCall } from "./use-tool-call";
 
 interface ItemPaneProps {
   item: InboxItem;

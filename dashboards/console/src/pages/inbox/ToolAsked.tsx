@@ -1,16 +1,14 @@
 import { useState } from "react";
-import { apiQuery, type Schemas, useQuery } from "@/api";
+import type { Schemas } from "@/api";
 import { Section, useCommands } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
-import { Async, Button, ErrorText, KeyValues } from "@/ui";
+import { Async, Button, Callout, cx, ErrorText, KeyValues } from "@/ui";
 import { GrantForm } from "@/ui/grant-form";
 import { ToolArguments } from "@/ui/tool-arguments";
-
-/** The call has the complete arguments; the approval's action may be cut. */
-export function useToolCall(id: string | undefined) {
-  return useQuery({ ...apiQuery("/api/tool-calls/{id}", { path: { id: id ?? "" } }), enabled: id !== undefined });
-}
+import { repeatedCalls } from "@/ui/waiting";
+import { EarlierCalls } from "./EarlierCalls";
+import { useToolCall } from "./use-tool-call";
 
 interface ToolAskedProps {
   approval: Schemas["Approval"];
@@ -18,18 +16,44 @@ interface ToolAskedProps {
   callId: string;
 }
 
-/** A tool call that needs approval, or that may already have run. */
-export function ToolAsked({ approval, name, callId }: ToolAskedProps) {
+/** A tool call that needs a decision, with the tool's earlier runs. */
+export function ToolAsked(props: ToolAskedProps) {
+  const repeats = repeatedCalls(props);
+  const isRepeat = repeats.length > 0;
+  const { earlier_calls: earlier } = props.approval.detail as { earlier_calls?: string[] };
+  return (
+    <>
+      {isRepeat && (
+        <Callout tone="person" title={texts.repeatTitle}>
+          {texts.repeatBody(repeats.length)}
+        </Callout>
+      )}
+      <div className={cx("grid grid-cols-1 gap-6", isRepeat && "xl:grid-cols-2")}>
+        <Call {...props} isRepeat={isRepeat} />
+        <EarlierCalls title={texts.repeated} ids={repeats} />
+      </div>
+      <EarlierCalls
+        title={isRepeat ? texts.otherCalls : texts.earlierCalls}
+        ids={earlier?.filter((id) => !repeats.includes(id)) ?? []}
+      />
+      {!isRepeat && earlier?.length === 0 && props.approval.subject === "command" && (
+        <p className="text-sm text-muted">{texts.noEarlierCalls}</p>
+      )}
+    </>
+  );
+}
+
+function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat: boolean }) {
   const call = useToolCall(callId);
   const [isGranting, setGranting] = useState(false);
   const { tries = 0, last_error } = approval.detail as { tries?: number; last_error?: string };
   // Grants cover neither second runs nor untrusted input, and a * in the name would match other actions.
-  const canGrant = approval.subject === "command" && approval.trust !== "external" && !name.includes("*");
+  const canGrant = !isRepeat && approval.subject === "command" && approval.trust !== "external" && !name.includes("*");
   const grant = () => setGranting(true);
   useCommands([canGrant && { title: texts.grant, needs: "supervisor", run: grant }]);
   return (
     <Section
-      title={tries > 0 ? texts.toolAgain : texts.exactlyTool}
+      title={isRepeat ? texts.newCall : tries > 0 ? texts.toolAgain : texts.exactlyTool}
       actions={
         canGrant && (
           <Button size="sm" needs="supervisor" onClick={grant}>

@@ -45,3 +45,10 @@ test("each key does one thing", () => {
     expect(new Set(keys).size).toBe(keys.length);
   }
 });
+
+test("a possible repeat has its own keys, and no comment to type", () => {
+  const item = asked("command", ["approve", "reject", "revise", "delegate"], { repeats: ["1"] });
+  expect(keysOf(item)).toEqual(["u", "shift+a", "d", "z"]);
+  expect(choicesOf(item, true)[0]).toMatchObject({ label: "Use the earlier result", asks: "nothing" });
+  expect(keysOf({ ...item, decisions: [] })).toEqual(["z"]);
+});

@@ -1,6 +1,6 @@
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
-import { matterOf, toolOf } from "@/ui/waiting";
+import { matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
@@ -11,6 +11,8 @@ export type Wish =
   | "back"
   | "other"
   | "happened"
+  | "reuse"
+  | "repeat"
   | "seen"
   | "delegate"
   | "snooze"
@@ -31,6 +33,9 @@ const keys: Record<Wish, string> = {
   back: "e",
   other: "s",
   happened: "h",
+  reuse: "u",
+  // Not "a": approving one item after another must not repeat a side effect.
+  repeat: "shift+a",
   seen: "x",
   delegate: "d",
   snooze: "z",
@@ -43,7 +48,7 @@ function choice(wish: Wish, label: string, asks: Choice["asks"] = "nothing"): Ch
 
 /** Whether nobody may wish it before they have seen the task as it is. */
 export function needsTask({ wish, asks }: Choice): boolean {
-  return wish === "yes" || asks === "payload";
+  return wish === "yes" || wish === "repeat" || asks === "payload";
 }
 
 /** What this person can do about it, the most wanted first. */
@@ -59,6 +64,14 @@ function votes(item: InboxItem): Choice[] {
   const { approval, decisions } = item;
   const subject = approval?.subject;
   const may = (decision: (typeof decisions)[number]) => decisions.includes(decision);
+  const delegate = may("delegate") && choice("delegate", texts.delegate, "person");
+  if (repeatedCalls(item).length > 0) {
+    return [
+      may("reject") && choice("reuse", texts.reuse),
+      may("approve") && choice("repeat", texts.repeat),
+      delegate,
+    ].filter((it) => it !== false);
+  }
   const isOwn = decisions.length === 1 && may("reject");
   const wasTried = subject === "step" && triesOf(item) > 0;
   const yes = texts.approve[matterOf(item)] ?? texts.approveOther;
@@ -70,7 +83,7 @@ function votes(item: InboxItem): Choice[] {
     may("substitute") && choice("other", texts.substitute, "service"),
     may("reject") && choice("no", isOwn ? texts.withdraw : texts.reject, "reason"),
     may("revise") && choice("back", texts.revise, "reason"),
-    may("delegate") && choice("delegate", texts.delegate, "person"),
+    delegate,
   ].filter((it) => it !== false);
 }
 

@@ -11,3 +11,8 @@ test("what people approved of their own is marked", () => {
   expect(approved(false)).toBe("Approved");
   expect(approved(true)).toBe("Approved (self-approved)");
 });
+
+test("a repeat is not reported as allowed before it has its quorum", () => {
+  expect(outcomeOf({ item, wish: "repeat" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
+  expect(outcomeOf({ item, wish: "repeat" }, { status: "APPROVED", quorum: 1 })).toBe("Allowed to run too");
+});

@@ -1,4 +1,5 @@
 import { api } from "@/api";
+import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
 import type { Wish } from "./choices";
 import { stopOf } from "./matters";
@@ -20,6 +21,7 @@ export interface Answer {
 const votes = {
   yes: "approve",
   amount: "approve",
+  repeat: "approve",
   no: "reject",
   back: "revise",
   other: "substitute",
@@ -34,6 +36,7 @@ export function send(answer: Answer, key: string): Promise<unknown> {
     return api.post("/api/inbox/{id}/snooze", { path: { id: item.id }, body: { until }, key });
   }
   if (wish === "happened") return confirmStep(item, key);
+  if (wish === "reuse") return vote(item.id, "reject", { ...answer, comment: texts.reuse }, key);
   if (wish === "seen") return api.post("/api/tasks/{id}/acknowledge", { path: { id: item.id }, key });
   return item.approval ? vote(item.id, votes[wish], answer, key) : remedy(answer, key);
 }

@@ -4,13 +4,13 @@ import { useCommands, useStops } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Button, IconButton, Menu } from "@/ui";
 import { EditTaskForm } from "./EditTaskForm";
-import { ReplayTaskForm } from "./ReplayTaskForm";
+import { RunAgainForm } from "./RunAgainForm";
 import { obstacles, type Task } from "./task";
 import { useTaskActions } from "./use-task-actions";
 
 /** What can be done with a task: the likeliest as a button, all in the menu and the palette. */
 export function TaskActions({ task }: { task: Task }) {
-  const [dialog, setDialog] = useState<"edit" | "replay" | null>(null);
+  const [dialog, setDialog] = useState<"edit" | "again" | null>(null);
   const actions = useTaskActions();
   const stops = useStops();
   const isPaused = stops.data?.stops.some((stop) => stop.scope_id === task.id) ?? false;
@@ -19,7 +19,7 @@ export function TaskActions({ task }: { task: Task }) {
   useCommands([
     !blocked.edit && { title: texts.edit, keys: "e", needs: "supervisor", run: () => setDialog("edit") },
     canRetry && { title: texts.retry, keys: "r", needs: "supervisor", run: () => actions.retry(task) },
-    { title: texts.replay, keys: "shift+r", needs: "supervisor", run: () => setDialog("replay") },
+    { title: texts.runAgain, keys: "shift+r", needs: "supervisor", run: () => setDialog("again") },
     !blocked.cancel && {
       title: texts.cancelAction,
       needs: "supervisor",
@@ -57,9 +57,9 @@ export function TaskActions({ task }: { task: Task }) {
         icon={Copy}
         needs="supervisor"
         keys="shift+r"
-        onClick={() => setDialog("replay")}
+        onClick={() => setDialog("again")}
       >
-        {texts.replay}
+        {texts.runAgain}
       </Button>
       <Menu
         trigger={<IconButton size="sm" icon={Ellipsis} label={texts.fields.more} />}
@@ -109,7 +109,7 @@ export function TaskActions({ task }: { task: Task }) {
         ]}
       />
       {dialog === "edit" && <EditTaskForm task={task} onClose={() => setDialog(null)} />}
-      {dialog === "replay" && <ReplayTaskForm task={task} onClose={() => setDialog(null)} />}
+      {dialog === "again" && <RunAgainForm task={task} onClose={() => setDialog(null)} />}
     </>
   );
 }

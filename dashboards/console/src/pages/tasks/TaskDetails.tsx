@@ -66,7 +66,7 @@ export default function TaskDetails({ id }: DetailsProps) {
 }
 
 /** The first tab: the result, once there is one, and the timeline. */
-function Progress({ task: { id, result } }: { task: Task }) {
+function Progress({ task: { id, result, replay_of } }: { task: Task }) {
   return (
     <div className="flex flex-col gap-5">
       {result != null && (
@@ -74,7 +74,7 @@ function Progress({ task: { id, result } }: { task: Task }) {
           {typeof result === "string" ? <Code wraps text={result} /> : <Json value={result} open={1} />}
         </Section>
       )}
-      <Timeline taskId={id} />
+      <Timeline taskId={id} hasOriginal={replay_of !== null} />
     </div>
   );
 }
@@ -109,7 +109,7 @@ function Facts({ task }: { task: Task }) {
           </EntityLink>,
         ],
         task.replay_of && [
-          texts.replayOf,
+          texts.original,
           <EntityLink key="" kind="task" id={task.replay_of}>
             <TaskName id={task.replay_of} />
           </EntityLink>,

@@ -2,14 +2,15 @@ import { apiQuery, type Schemas, useQuery } from "@/api";
 import { PageLink, useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Async, Callout, ErrorState, ErrorText, KeyValues, Money, type Span, Waterfall } from "@/ui";
+import { ModelCallNote } from "./ModelCallNote";
 import { spansOf } from "./spans";
 import { ToolCallDetail, ToolCallSummary } from "./ToolCall";
 import { useCalls } from "./use-calls";
 
 /** Attempts, steps, model and tool calls, waits and children on one time axis, with what each cost. */
-export function Timeline({ taskId }: { taskId: string }) {
+export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal: boolean }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
-  const { calls, tools, misses, failed } = useCalls(taskId, timeline.data?.phases.at(-1));
+  const { calls, tools, misses, failed } = useCalls(taskId, timeline.data?.phases.at(-1), hasOriginal);
   const { open } = useOpen();
   return (
     <Async query={timeline}>
@@ -21,14 +22,15 @@ export function Timeline({ taskId }: { taskId: string }) {
         for (const call of tools?.items ?? []) {
           extras.set(`tool:${call.id}`, { note: <ToolCallSummary call={call} />, detail: <ToolCallDetail call={call} /> });
         }
-        for (const { id, error } of calls?.items ?? []) {
-          if (error) extras.set(`call:${id}`, { note: <p className="truncate text-xs text-muted">{error}</p> });
+        for (const call of calls?.items ?? []) {
+          const miss = misses.find(({ call_id }) => call_id === call.id)?.explanation;
+          extras.set(`call:${call.id}`, { note: <ModelCallNote call={call} miss={miss} /> });
         }
         for (const { attempt, call_id, explanation } of misses) {
+          if (extras.has(`call:${call_id}`)) continue;
           // If the call is too old to be listed, its attempt has the note.
           const phase = found.phases.find((it) => it.status === "IN_PROGRESS" && it.attempt === attempt);
-          const place = calls?.items.some(({ id }) => id === call_id) ? `call:${call_id}` : `phase:${phase?.id ?? ""}`;
-          extras.set(place, { note: <Callout tone="person" title={explanation} /> });
+          extras.set(`phase:${phase?.id ?? ""}`, { note: <Callout tone="person" title={explanation} /> });
         }
         return (
           <div className="flex flex-col gap-2">

@@ -6,6 +6,7 @@ import { resultText } from "@/lib/tool-text";
 import { texts } from "@/texts/tools";
 import { Async, Code, ErrorText, KeyValues } from "@/ui";
 import { ToolArguments } from "@/ui/tool-arguments";
+import { ToolResult } from "@/ui/tool-result";
 import { toolName } from "./spans";
 
 type Call = Schemas["ToolCall"];
@@ -38,7 +39,8 @@ export function ToolCallSummary({ call }: { call: Call }) {
   );
 }
 
-function statusOf({ outcome, approval_id }: Call): string {
+function statusOf({ outcome, approval_id, replayed }: Call): string {
+  if (replayed && approval_id !== null) return texts.reused;
   const wasApproved = approval_id !== null && !["waiting", "rejected", "refused"].includes(outcome);
   return wasApproved ? `${texts.approved}, ${texts.outcomes[outcome].toLowerCase()}` : texts.outcomes[outcome];
 }
@@ -70,7 +72,7 @@ function Whole({ call }: { call: Call }) {
       )}
       {call.result !== null && (
         <Section title={texts.result}>
-          <Code wraps text={resultText(call.result, call.server !== null, 2)} />
+          <ToolResult json={call.result} isMcp={call.server !== null} />
           {call.server !== null && (
             <details>
               <summary className="mb-1 w-fit cursor-pointer rounded text-xs text-muted">{texts.rawResult}</summary>

@@ -1,7 +1,8 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { EntityLink, PageLink } from "@/app";
+import { useLive } from "@/live";
 import { texts } from "@/texts/tasks";
-import { Duration, formatExactTime, Mark, Skeleton, taskMark, Time, Tooltip } from "@/ui";
+import { Callout, Duration, formatExactTime, Mark, Skeleton, taskMark, Time, Tooltip } from "@/ui";
 import { isFinished, type Task } from "./task";
 
 const POLL_MS = 5_000;
@@ -15,6 +16,9 @@ export function WhyNotDone({ task }: { task: Task }) {
     // A key's holders change without any change to this task.
     refetchInterval: !!task.concurrency_key && !isFinished(task.status) && POLL_MS,
   });
+  // A task does not change while its agent waits in place for an approval.
+  const reload = () => void why.refetch();
+  useLive(isOver ? null : "approvals", ({ row }) => row.subject_id === task.id && reload(), reload);
   if (isOver) return null;
   if (why.data === undefined) return why.isError ? null : <Skeleton height={88} />;
   const { since, until, starved_since: starved, approval_id: approval, concurrency } = why.data;
@@ -52,8 +56,14 @@ export function WhyNotDone({ task }: { task: Task }) {
           {movers.map((mover, at) => (
             <MoverName key={at} mover={mover} />
           ))}
-          {approval && <PageLink to="/inbox">{texts.decide}</PageLink>}
         </div>
+      )}
+      {approval && (
+        <Callout tone="person" title={texts.needsDecision}>
+          <PageLink to="/inbox" search={{ item: approval }}>
+            {texts.decide}
+          </PageLink>
+        </Callout>
       )}
       {holders.length > 0 && (
         <div className="flex flex-wrap items-center gap-x-3 gap-y-1 border-t pt-2 text-xs">

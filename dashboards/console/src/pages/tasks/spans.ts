@@ -11,7 +11,7 @@ type Step = Timeline["steps"][number];
 type ToolCall = Schemas["ToolCall"];
 
 /** The key of a tool call's step. An agent's own step may begin with "tool:" too. */
-const TOOL_STEP = /^tool:.+:[0-9a-f]{32}:\d+$/s;
+export const TOOL_STEP = /^tool:(.+):[0-9a-f]{32}:\d+$/s;
 
 const toolStates: Record<ToolCall["outcome"], State> = {
   running: "working",
@@ -36,7 +36,8 @@ const stepStates: Partial<Record<string, State>> = {
  * children. What ended in an instant has no bar.
  */
 export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], tools: readonly ToolCall[] = []): Span[] {
-  const steps = timeline.steps.filter(({ key }) => !TOOL_STEP.test(key));
+  // Attempt 0 has the steps that a fork inherited and did not run.
+  const steps = timeline.steps.filter(({ key, attempt }) => attempt !== 0 && !TOOL_STEP.test(key));
   const parts = new Set(
     [
       ...steps.map((step) => ({ attempt: step.attempt, span: spanOfStep(step) })),
@@ -54,8 +55,9 @@ export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], to
       const next = timeline.phases[timeline.phases.indexOf(phase) + 1];
       const previous = timeline.phases[timeline.phases.indexOf(phase) - 1];
       const asked =
+        phase.status === "AWAITING_APPROVAL" &&
         previous?.status === "IN_PROGRESS" &&
-        tools.find(({ attempt, outcome }) => attempt === previous.attempt && outcome === "waiting");
+        undecidedCall(tools.filter(({ attempt }) => attempt === previous.attempt));
       const wait = asked ? toolTexts.approvalOf(toolName(asked)) : taskWord(phase.status);
       const span: Span = {
         id: `phase:${phase.id}`,
@@ -78,6 +80,12 @@ export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], to
     held: child.held_usd,
   }));
   return [...phases, ...[...parts].map((part) => part.span), ...children];
+}
+
+/** The call that an attempt was suspended for. One that was decided in place has a second row. */
+function undecidedCall(calls: readonly ToolCall[]): ToolCall | undefined {
+  const decided = new Set(calls.filter(({ outcome }) => outcome !== "waiting").map((call) => call.approval_id));
+  return calls.find(({ outcome, approval_id }) => outcome === "waiting" && !decided.has(approval_id));
 }
 
 function spanOfStep(step: Step): Span {

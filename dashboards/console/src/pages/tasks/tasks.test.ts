@@ -97,6 +97,8 @@ it("a timeline has the steps in their attempts, and no bar for what ended in an 
     { id: "step:tool:mine" },
     { id: "tool:t", end: at(4.5) },
   ]);
+  const inherited = steps.map((step) => ({ ...step, attempt: 0 }));
+  expect(spansOf({ ...timeline, steps: inherited })).toEqual(spansOf({ ...timeline, steps: [] }));
 });
 
 it("each failed attempt has its error, also one that repeats the previous error", () => {

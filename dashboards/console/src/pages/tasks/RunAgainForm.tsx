@@ -1,16 +1,17 @@
 import { api, changesOf } from "@/api";
 import { texts } from "@/texts/tasks";
 import { Field, FormDialog, JsonInput, useForm } from "@/ui";
+import { RepeatWarning } from "./RepeatWarning";
 import type { Task } from "./task";
 import { useTaskActions } from "./use-task-actions";
 
-interface ReplayTaskFormProps {
+interface RunAgainFormProps {
   task: Task;
   onClose: () => void;
 }
 
 /** The same task again, with another payload if need be. */
-export function ReplayTaskForm({ task, onClose }: ReplayTaskFormProps) {
+export function RunAgainForm({ task, onClose }: RunAgainFormProps) {
   const { announce } = useTaskActions();
   const form = useForm({
     initial: { payload: task.payload },
@@ -20,7 +21,7 @@ export function ReplayTaskForm({ task, onClose }: ReplayTaskFormProps) {
     },
     touches: ["tasks", "overview"],
     onDone: (next) => {
-      announce(next, texts.replayed);
+      announce(next, texts.runningAgain);
       onClose();
     },
   });
@@ -30,12 +31,13 @@ export function ReplayTaskForm({ task, onClose }: ReplayTaskFormProps) {
       wide
       onOpenChange={onClose}
       form={form}
-      title={texts.replayTitle}
-      description={texts.replayBody}
-      action={texts.replay}
+      title={texts.runAgainTitle}
+      description={texts.runAgainBody}
+      action={texts.runAgain}
     >
+      <RepeatWarning taskId={task.id} />
       <Field form={form} name="payload" label={texts.fields.payload}>
-        {(bind) => <JsonInput rows={12} {...bind} />}
+        {(bind) => <JsonInput rows={8} {...bind} />}
       </Field>
     </FormDialog>
   );
