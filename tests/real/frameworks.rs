@@ -1,4 +1,4 @@
-//! Agents with tools in five frameworks, and the examples of the frameworks guide.
+//! Agents with tools in six frameworks, and the examples of the frameworks guide.
 
 use anyhow::Result;
 
@@ -15,7 +15,7 @@ async fn pydantic_ai_pays_once_and_acts_once() -> Result<()> {
 }
 
 #[tokio::test]
-async fn langchain_pays_once_and_acts_once() -> Result<()> {
+async fn langchain_and_langgraph_pay_once_and_act_once() -> Result<()> {
     passes("langchain").await
 }
 
@@ -27,4 +27,9 @@ async fn smolagents_pays_once_and_acts_once() -> Result<()> {
 #[tokio::test]
 async fn vercel_ai_pays_once_and_acts_once() -> Result<()> {
     passes("vercel_ai").await
+}
+
+#[tokio::test]
+async fn crewai_pays_once_and_acts_once() -> Result<()> {
+    passes("crewai").await
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -21,10 +22,13 @@ _GATEWAY_URL = os.environ["DEVART_TEST_GATEWAY_URL"]
 
 @pytest.fixture(scope="session")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Return a folder with the programs, in which Node finds its packages."""
+    """Return a folder with the programs and the guide's code, in which Node finds its packages."""
     path = tmp_path_factory.mktemp("programs")
     shutil.copytree(Path(__file__).with_name("programs"), path, dirs_exist_ok=True)
     (path / "node_modules").symlink_to(Path(os.environ["DEVART_TEST_PACKAGES"], "node_modules"))
+    guide = (Path(__file__).parents[3] / "docs/guides/frameworks.md").read_text()
+    for name, code in re.findall(r"```\w+\n\S+ (\w+\.\w+)\n(.*?)```", guide, re.S):
+        (path / name).write_text(code)
     return path
 
 

@@ -35,11 +35,12 @@ def wait_until(condition: Callable[[], object]) -> None:
 
 
 def decide(task_id: str, decision: str = "approve") -> list[Any]:
-    """Decide a task's pending approvals, and return them."""
+    """Decide a task's pending approvals, and return them. A possible repeat is rejected."""
     pending = api("GET", "/approvals?status=PENDING&limit=200")["items"]
     found = [approval for approval in pending if approval["subject_id"] == task_id]
     for approval in found:
-        body = {"decision": decision, "comment": "Ada decided."}
+        chosen = "reject" if "repeats" in (approval["detail"] or {}) else decision
+        body = {"decision": chosen, "comment": "Ada decided."}
         api("POST", f"/approvals/{approval['id']}/decision", body, "APPROVER")
     return found
 
@@ -58,6 +59,7 @@ class Agent:
         body = {"name": str(uuid.uuid4()), "capabilities": [self._capability]}
         self._row = api("POST", "/agents/register", body)
         env = {**os.environ, "DEVART_API_KEY": self._row["api_key"], "WORLD_URL": self._world.url}
+        env |= {"RELEASE": self._row["id"], "MEMORY": str(self.log.parent)}
         with self.log.open("a") as log:
             self._process = subprocess.Popen(self._command, env=env, stdout=log, stderr=log)
 
@@ -68,7 +70,7 @@ class Agent:
         api("PUT", f"/agents/{self._row['id']}/activation", {"active": False})
 
     def crash(self) -> None:
-        """Send SIGKILL and start another agent."""
+        """Send SIGKILL and start another agent, of a new release."""
         self.close()
         self._start()
 
@@ -88,16 +90,16 @@ class Agent:
             decide(task_id)
         return task_id
 
-    def finish(self, task_id: str, decision: str = "approve") -> list[Any]:
-        """Decide a task's requests until it is done without a retry, and return them."""
+    def finish(self, task_id: str, decision: str = "approve", retries: int = 0) -> list[Any]:
+        """Decide a task's requests until it is done within `retries`, and return them."""
         approvals: list[Any] = []
 
         def is_done() -> bool:
             task = api("GET", f"/tasks/{task_id}")
             assert task["status"] != "FAILED", task["last_error"]
-            assert task["retry_count"] == 0, task["last_error"]
+            assert task["retry_count"] <= retries, task["last_error"]
             assert (self._process.poll() or 0) <= 0, self.log.read_text()
-            if task["status"] == "AWAITING_APPROVAL":
+            if task["status"] in ("AWAITING_APPROVAL", "IN_PROGRESS"):
                 approvals.extend(decide(task_id, decision))
             assert len(approvals) < 8, "approvals make no progress"
             return bool(task["status"] == "DONE")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import threading
 import time
 from contextlib import closing
@@ -40,7 +39,7 @@ def test_tasks_that_are_killed_after_call_four_repeat_nothing(agent: Agent) -> N
 
     assert len(agent.finish(tasks["over budget"])) == 1
     for name, case in cases.items():
-        assert agent.finish(tasks[name]) == []
+        assert agent.finish(tasks[name]) == [], name
         assert len(case.requests) == 5, name
         # Only the idempotent call that was running at the crash runs again.
         assert list(case.runs.values()) == [1, 1, 1, 2], name
@@ -74,7 +73,8 @@ def test_parallel_calls_finish_before_the_task_waits(agent: Agent, stream: bool)
     wait_until(lambda: api("GET", f"/tasks/{task_id}")["status"] == "AWAITING_APPROVAL")
     assert "refund" not in case.runs
     [approval] = agent.finish(task_id)
-    assert approval["action"] == f'refund {{"case":"{case.id}","label":"refund"}}'
+    arguments = f'"case":"{case.id}","label":"refund","text":"{case.texts["refund"]}"'
+    assert approval["action"] == f"refund {{{arguments}}}"
     assert (len(case.requests), list(case.runs.values())) == (2, [1, 1, 1, 1])
     assert f"task {task_id}" not in agent.log.read_text(), "the SDK logged a warning"
 
@@ -87,16 +87,14 @@ def test_a_rejection_reaches_the_model_with_its_comment(agent: Agent) -> None:
 
 
 def test_the_example_in_the_guide_works(world: World, folder: Path) -> None:
-    guide = (Path(__file__).parents[3] / "docs/guides/frameworks.md").read_text()
-    [(name, code)] = re.findall(rf"```\w+\n\S+ (support_{FRAMEWORK}\.\w+)\n(.*?)```", guide, re.S)
-    (folder / name).write_text(code)
+    [program] = folder.glob(f"support_{FRAMEWORK}.*")
     script = 'call send_email {"to": "ada@example.org"}'
     case = Case([["ada@example.org"]])
     if FRAMEWORK == "smolagents":  # Its example needs another model than the mock.
         model = {"name": "smart", "provider": "counted", "input_price": 1, "output_price": 4}
         api("POST", "/models", model)
         world.cases[case.id], script = case, case.id
-    with closing(Agent(world, [RUNTIME, folder / name], folder)) as agent:
+    with closing(Agent(world, [RUNTIME, program], folder)) as agent:
         task_id = agent.create(title="Write to Ada", description=script)
         [approval] = agent.finish(task_id)
     assert approval["action"] == 'send_email {"to":"ada@example.org"}'

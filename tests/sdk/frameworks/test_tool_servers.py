@@ -17,7 +17,7 @@ def test_a_crash_replays_the_time_server(agent: Agent) -> None:
         agent.crash()
 
     case = Case([["time"], ["time"], ["email"], ["last"]], hooks={"last": crash_a_second_later})
-    assert agent.finish(agent.submit(case, server="time")) == []
+    assert agent.finish(agent.submit(case, servers=["time"])) == []
     assert (len(case.requests), case.runs) == (5, {"email": 1, "last": 2})
     assert "day_of_week" in str(case.requests[-1])
 
@@ -25,7 +25,7 @@ def test_a_crash_replays_the_time_server(agent: Agent) -> None:
 def test_one_client_serves_the_attempts_before_and_after_an_approval(agent: Agent) -> None:
     api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
     case = Case([["first"], ["post"]])
-    [approval] = agent.finish(agent.submit(case, server="mail"))
+    [approval] = agent.finish(agent.submit(case, servers=["mail"]))
     assert approval["action"].startswith("mail/post ")
     assert (len(case.requests), case.runs) == (3, {"first": 1, "post": 1})
 

@@ -1,4 +1,7 @@
-"""A scripted model provider and the back end of the tools. Both count their calls."""
+"""A scripted model provider and the back end of the tools. Both count their calls.
+
+Like a real provider, it never words a call the same way twice, and refuses a broken conversation.
+"""
 
 from __future__ import annotations
 
@@ -26,6 +29,7 @@ class Case:
         hooks: by label, a function that runs during the first such call.
         requests: the model calls that were paid.
         runs: how often each tool call ran, by label.
+        texts: the free text that each call last ran with.
     """
 
     turns: list[list[str]]
@@ -34,6 +38,7 @@ class Case:
     id: str = field(default_factory=lambda: f"case-{uuid.uuid4().hex}")
     requests: list[Any] = field(default_factory=list)
     runs: Counter[str] = field(default_factory=Counter)
+    texts: dict[str, str] = field(default_factory=dict)
 
     def call(self, label: str) -> Call:
         """Return the tool and the arguments that a label stands for."""
@@ -41,13 +46,25 @@ class Case:
             return "send_email", {"to": label}
         if label == "time":
             return "get_current_time", {"timezone": "UTC"}
+        if label in ("identify", "photo", "promote", "search", "status"):
+            return label, {"case": self.id}
+        text = f"Wording number {len(self.requests)}."
+        if label == "await_reply":
+            return label, {"case": self.id, "text": text}
+        if label.startswith("case-"):
+            return "delegate", {"case": label, "text": text}
         tool = {"email": "send_email", "refund": "refund", "post": "post"}.get(label, "look_up")
-        return tool, {"case": self.id, "label": label}
+        return tool, {"case": self.id, "label": label, "text": text}
 
-    def run_tool(self, label: str) -> dict[str, Any]:
+    def run_tool(self, label: str, text: str) -> dict[str, Any]:
         """Count a tool call and return its result."""
         self.runs[label] += 1
+        self.texts[label] = text
         self.hooks.pop(label, lambda: None)()
+        if label == "long":
+            return {"page": "A long page. " * 12_000}
+        if label == "flaky":
+            return {"is_down": self.runs[label] == 1}
         return {"weight": 1.5, "request_id": uuid.uuid4().hex if self.varies else "fixed"}
 
     def reply(self, request: Any) -> dict[str, Any]:
@@ -75,8 +92,24 @@ class Case:
         return {"role": "assistant", "content": None, "tool_calls": tool_calls}
 
 
+def _refusal(messages: list[Any]) -> str | None:
+    unanswered: set[str] = set()
+    for message in [*messages, {"role": "assistant"}]:
+        if message["role"] == "tool":
+            if message["tool_call_id"] not in unanswered:
+                return "A tool message must respond to a preceding message with 'tool_calls'."
+            unanswered.remove(message["tool_call_id"])
+        elif unanswered:
+            return "An assistant message with 'tool_calls' must be followed by tool messages."
+        else:
+            unanswered = {call["id"] for call in message.get("tool_calls") or ()}
+    return None
+
+
 class World(ThreadingHTTPServer):
     """Serves chat completions and `/tool` for its cases."""
+
+    request_queue_size = 64
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -93,7 +126,10 @@ class _Handler(BaseHTTPRequestHandler):
         case = self.server.cases[re.findall(r"case-[0-9a-f]{32}", body)[0]]
         request = json.loads(body)
         if self.path == "/tool":
-            self._send(json.dumps(case.run_tool(request["label"])))
+            self._send(json.dumps(case.run_tool(request["label"], request["text"])))
+        elif refusal := _refusal(request["messages"]):
+            error = {"message": refusal, "type": "invalid_request_error", "param": "messages"}
+            self._send(json.dumps({"error": error}), status=400)
         else:
             self._complete(case.reply(request), len(body) // 3, bool(request.get("stream")))
 
@@ -113,9 +149,9 @@ class _Handler(BaseHTTPRequestHandler):
         events = [json.dumps({**head, "object": "chat.completion.chunk", **it}) for it in chunks]
         self._send("".join(f"data: {it}\n\n" for it in [*events, "[DONE]"]), "text/event-stream")
 
-    def _send(self, text: str, content_type: str = "application/json") -> None:
+    def _send(self, text: str, content_type: str = "application/json", status: int = 200) -> None:
         with suppress(ConnectionError):  # The agent may have been killed.
-            self.send_response(200)
+            self.send_response(status)
             self.send_header("Content-Type", content_type)
             self.send_header("Content-Length", str(len(text)))
             self.end_headers()

@@ -15,7 +15,7 @@ task = json.loads(Path(os.environ["DEVART_TASK_FILE"]).read_text())
 
 
 @function_tool
-def look_up(case: str, label: str) -> str:
+def look_up(case: str, label: str, text: str) -> str:
     """Look up an order."""
     if task["attempt"] == 1:
         os.kill(os.getpid(), signal.SIGKILL)

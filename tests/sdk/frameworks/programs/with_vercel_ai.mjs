@@ -7,11 +7,12 @@ import { z } from "zod";
 
 const agent = new Agent();
 const model = createOpenAI(await agent.gateway()).chat("counted");
-const inputSchema = z.object({ case: z.string(), label: z.string() });
+const inputSchema = z.object({ case: z.string(), label: z.string().optional(), text: z.string() });
 
 async function backEnd(input) {
   const request = { method: "POST", body: JSON.stringify(input) };
   const result = await (await fetch(`${process.env.WORLD_URL}/tool`, request)).json();
+  if (result.is_down) throw new Error("the back end is down");
   if (input.label !== "broken") return result;
   throw new RangeError(`no such order (request ${result.request_id})`);
 }
@@ -27,12 +28,27 @@ for (const name of ["time", "mail"]) {
   servers[name] = await createMCPClient({ transport });
 }
 
+const stopWhen = stepCountIs(10);
+const delegate = async ({ case: prompt }) =>
+  (await generateText({ model, tools: wrapped, prompt, stopWhen })).text;
+wrapped.delegate = tool({ inputSchema, execute: agent.tool("delegate", delegate) });
+
 await agent.run(
-  async ({ payload }) => {
-    const remote = await servers[payload.server]?.tools();
-    const tools = { ...(payload.unwrapped ? unwrapped : wrapped), ...remote };
-    const request = { model, tools, prompt: payload.prompt, stopWhen: stepCountIs(10) };
-    return payload.stream ? streamText(request).text : (await generateText(request)).text;
+  async (task) => {
+    const { payload } = task;
+    const tools = { ...(payload.unwrapped ? unwrapped : wrapped) };
+    for (const name of payload.servers ?? []) Object.assign(tools, await servers[name].tools());
+    const awaitReply = async (input) =>
+      (await task.waitForEvent("reply", { key: input.case })).payload;
+    tools.await_reply = tool({ inputSchema, execute: agent.tool("await_reply", awaitReply) });
+    const parts = { release: process.env.RELEASE, time: Date.now() };
+    const system = `Help the customer. ${parts[payload.system] ?? ""}`;
+    const prompt = `${payload.prompt} ${payload.dated ? Date.now() : ""}`;
+    const request = { model, tools, system, prompt, stopWhen };
+    const text = await (payload.stream ? streamText(request) : await generateText(request)).text;
+    // The framework lets no tool's exception reach the handler.
+    if (payload.fails && task.attempt === 1) throw new Error("the back end is down");
+    return text;
   },
   { concurrency: 8 },
 );
