@@ -19,8 +19,12 @@ create table devart_private.replay_attempts (
     committed_at timestamptz,
     -- Only identical requests match, in this attempt and for its calls in later ones.
     is_exact boolean not null default false,
+    -- For attempt 0, the first original in the chain of forks.
+    root_task_id uuid,
     primary key (task_id, attempt)
 );
+create index replay_attempts_root_idx on devart_private.replay_attempts (root_task_id)
+    where root_task_id is not null;
 
 create index approvals_in_place_idx on devart.approvals (subject_id)
     where status = 'PENDING' and detail ? 'waits_until';

@@ -126,10 +126,10 @@ declare
               > p_earlier.created_at + p_earlier.duration_ms * interval '1 millisecond');
 begin
     if p_earlier.turn -> 'calls' <> '[]' then
-        return v_id = any (v_resumed) or exists (
-            select from devart.tool_calls c
-            where c.task_id = p_call.task_id and c.asked_by = v_id and c.nested_in && v_saved
-        ) or coalesce((
+        return v_id = any (v_resumed) or (
+            select bool_and((c.nested_in && v_saved) is true) from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.asked_by = v_id
+        ) is true or coalesce((
             -- A step that is running again explains the request.
             select bool_or(s.key = any (v_saved))
                 and not bool_or(s.status = 'RUNNING' and s.tries > 1)
@@ -215,7 +215,7 @@ begin
         case when p_old.turn -> 'tools' <> p_new.turn -> 'tools' then 'the tools' end,
         case when p_old.model_asked <> p_new.model_asked then 'the model' end,
         case when p_old.turn -> 'results' <> p_new.turn -> 'results' then 'a tool result' end
-    ), '(.*),', '\1 and'), ''), 'an earlier message or a parameter');
+    ), '(.*),', e'\\1 and'), ''), 'an earlier message or a parameter');
 end
 $$;
 

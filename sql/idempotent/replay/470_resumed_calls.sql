@@ -13,7 +13,39 @@ begin
 end
 $$;
 
--- The response that most likely asked for this call: the latest one whose tool calls have not been
+-- How many arguments two calls have in common.
+create or replace function devart_private.equal_arguments(p_one text, p_other text)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select count(*) from jsonb_each(p_one::jsonb) a
+        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
+exception when data_exception or program_limit_exceeded then
+    -- jsonb refuses some valid JSON.
+    return 0;
+end
+$$;
+
+-- Of the responses of parallel agents, the one with the most similar call, or else the first.
+create or replace function devart_private.closest_response(p_ids uuid[], p_arguments text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select r.id from unnest(p_ids) with ordinality as r (id, n)
+        left join devart_private.model_bodies b on b.call_id = r.id
+        left join lateral jsonb_path_query(
+            b.response::jsonb, 'strict $.** ? (exists (@.name))') as c (call) on true
+        order by devart_private.equal_arguments(
+            coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
+        limit 1);
+exception when data_exception or program_limit_exceeded then
+    return p_ids[1];
+end
+$$;
+
+-- The response that most likely asked for this call: one whose tool calls have not been
 -- answered. Neither frameworks nor MCP pass on the id that the model gave the call.
 create or replace function devart_private.asking_response(p_call devart.tool_calls)
 returns uuid language plpgsql stable
@@ -22,6 +54,7 @@ declare
     v_row record;
     v_attempt int;
     v_answered text[] := '{}';
+    v_named uuid[];
     v_other uuid;
 begin
     for v_row in
@@ -35,7 +68,7 @@ begin
         if v_row.is_streaming
            or v_row.turn -> 'calls' <> '[]' and not v_row.turn -> 'ids' ?| v_answered then
             if devart_private.times_called(v_row.turn, p_call.server, p_call.tool) > 0 then
-                return v_row.id;
+                v_named := v_named || v_row.id;
             elsif v_attempt = p_call.attempt then
                 -- The model may know the tool by another name.
                 v_other := coalesce(v_other, v_row.id);
@@ -43,7 +76,9 @@ begin
         end if;
         v_answered := v_answered || (v_row.turn ->> 'answers');
     end loop;
-    return v_other;
+    return case when cardinality(v_named) > 1
+        then devart_private.closest_response(v_named, p_call.arguments)
+        else coalesce(v_named[1], v_other) end;
 end
 $$;
 

@@ -97,29 +97,22 @@ $$;
 
 -- A user's decision about a run: approve (later calls run too), reject (they get its result), or
 -- none. An approval ends when the run is replayed, since it is then part of the conversation again.
-create or replace function devart_private.decision_about_run(p_task_id uuid, p_run_id uuid)
+-- p_similarity: how many arguments the new call shares with the run. A decision about a call to Bob
+-- says nothing about a call to Ada, so it counts only if the user saw a case that was no clearer.
+create or replace function devart_private.decision_about_run(
+    p_task_id uuid, p_run_id uuid, p_similarity int
+)
 returns table (approval_id uuid, decision text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select a.id, a.decision from devart.approvals a
     where a.subject_id = p_task_id and a.detail -> 'repeats' ? p_run_id::text
-      and (a.decision = 'reject' or a.decision = 'approve' and not exists (
-          select from devart.tool_calls c
-          where c.task_id = p_task_id and c.replay_of = p_run_id and c.created_at > a.decided_at))
+      and case a.decision
+          when 'reject' then p_similarity >= (a.detail -> 'similarity')::int
+          when 'approve' then p_similarity <= (a.detail -> 'similarity')::int and not exists (
+              select from devart.tool_calls c
+              where c.task_id = p_task_id and c.replay_of = p_run_id
+                and c.created_at > a.decided_at) end
     order by a.id desc limit 1
-$$;
-
--- How many arguments two calls have in common.
-create or replace function devart_private.equal_arguments(p_one text, p_other text)
-returns int language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select count(*) from jsonb_each(p_one::jsonb) a
-        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some valid JSON.
-    return 0;
-end
 $$;
 
 -- Null if the call repeats nothing. Otherwise the verdict is ask (with repeats, the runs to decide
@@ -128,29 +121,28 @@ create or replace function devart_private.guard_tool_call(p_call devart.tool_cal
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_undecided uuid[];
-    v_reused uuid[];
+    v_ids uuid[] := devart_private.repeated_runs(p_call, p_options);
+    v_best record;
     v_run devart.tool_calls;
 begin
-    select array_agg(r.id order by r.n) filter (where d.decision is null),
-        array_agg(r.id) filter (where d.decision = 'reject')
-    into v_undecided, v_reused
-    from unnest(devart_private.repeated_runs(p_call, p_options)) with ordinality as r (id, n)
-    left join lateral devart_private.decision_about_run(p_call.task_id, r.id) d on true;
-    select c.* into v_run from devart.tool_calls c where c.id = any (v_undecided || v_reused)
-    order by devart_private.equal_arguments(c.arguments, p_call.arguments) desc, c.created_at
-    limit 1;
+    select c.id, s.similarity, d.approval_id into v_best
+    from devart.tool_calls c
+    cross join lateral devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
+    left join lateral devart_private.decision_about_run(c.task_id, c.id, s.similarity) d on true
+    where c.id = any (v_ids) and d.decision is distinct from 'approve'
+    order by s.similarity desc, c.created_at limit 1;
+    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
     if not found then
         return null;
-    elsif v_run.id = any (v_undecided) then
-        return jsonb_build_object('verdict', 'ask', 'repeats', v_undecided);
+    elsif v_best.approval_id is null then
+        return jsonb_build_object(
+            'verdict', 'ask', 'repeats', v_ids, 'similarity', v_best.similarity);
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
     elsif v_run.outcome in ('running', 'unknown') then
         v_run := devart_private.confirm_tool_run(v_run.id, null);
     end if;
-    select d.approval_id into p_call.approval_id
-    from devart_private.decision_about_run(p_call.task_id, v_run.id) d;
+    p_call.approval_id := v_best.approval_id;
     return devart_private.reuse_tool_run(p_call, v_run);
 end
 $$;

@@ -43,14 +43,34 @@ begin
 end
 $$;
 
+-- Whether this is a new call of a tool inside which two attempts have waited, in calls that were
+-- never made again.
+create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 2 and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+    ) and 1 < (
+        select count(distinct w.attempt) from devart.tool_calls w
+        where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
+          and w.outcome = 'running' and w.attempt < p_call.attempt
+          and devart_private.is_same_life(w.task_id, w.created_at)
+          and not exists (
+              select from devart.tool_calls c
+              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
+end
+$$;
+
 create or replace function devart_private.fail_without_progress(
-    p_call devart.tool_calls, p_lease_token uuid
+    p_call devart.tool_calls, p_lease_token uuid, p_unused text
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_error text := format(
-        'Two approvals went unused, because each attempt calls %s with other arguments. %s',
+        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
         devart_private.tool_name(p_call),
         coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
             'Generate values that vary inside the tool, and start every attempt with the same '
@@ -66,7 +86,7 @@ $$;
 
 -- The request for a call, with what the same tool has already done in this task.
 create or replace function devart_private.described_tool_request(
-    p_call devart.tool_calls, p_repeats jsonb
+    p_call devart.tool_calls, p_decision jsonb
 )
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -85,8 +105,9 @@ begin
         return v_request;
     end if;
     v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
-        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_repeats));
-    v_request.summary := case when p_repeats is null
+        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
+        'similarity', p_decision -> 'similarity'));
+    v_request.summary := case when not p_decision ? 'repeats'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         else format(
             'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
@@ -177,11 +198,11 @@ begin
     if v_until is null and v_is_busy then
         return '{"verdict": "busy"}';
     elsif v_unused > 1 then
-        return devart_private.fail_without_progress(p_call, v_lease_token);
+        return devart_private.fail_without_progress(p_call, v_lease_token, 'approvals');
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(p_call, p_decision -> 'repeats');
+    v_request := devart_private.described_tool_request(p_call, p_decision);
     if p_decision ->> 'verdict' = 'ask_again' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a

@@ -66,6 +66,14 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
 $$;
 
+-- A wait that has expired is known only by its default key.
+create or replace function devart_private.is_children_wait(p_step devart.task_steps)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_step.effect = 'wait'
+        and (p_step.result @> '{"reason": "children"}' or p_step.key ~ '^children($|#| in )')
+$$;
+
 -- Errors: P0002 no such task, 42501.
 create or replace function devart_private.task_with_prompts(p_task_id uuid)
 returns devart.tasks language plpgsql stable
@@ -149,7 +157,7 @@ begin
         'steps', array(
             select json_build_object(
                 'key', s.key, 'effect', s.effect, 'result', coalesce(s.result_json, case
-                    when s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$'
+                    when devart_private.is_children_wait(s)
                     then s.result || devart_private.children_in_short(s.task_id)
                     else s.result end::json))
             from devart_private.plain_steps(v_task.id) s

@@ -34,27 +34,47 @@ begin
 end
 $$;
 
--- Copies the `once` calls of a fork's original, which may still be running. Does nothing for a task
--- that is not a fork.
-create or replace function devart_private.inherit_effects(p_task_id uuid)
-returns void language plpgsql
+-- The first original of a fork, or else the task itself.
+create or replace function devart_private.root_of_forks(p_task_id uuid)
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.is_fork(p_task_id) then
-        perform devart_private.inherit_tool_call(p_task_id, r.call) from (
-            select c as call from devart.tasks t
-            cross join lateral devart_private.tool_outcomes(t.replay_of, 'infinity') c
-            where t.id = p_task_id and c.effect = 'once' and c.outcome <> 'rejected') r;
-    end if;
+    return coalesce((
+        select a.root_task_id from devart_private.replay_attempts a
+        where a.task_id = p_task_id and a.attempt = 0), p_task_id);
 end
 $$;
 
-create or replace function devart_private.is_fork(p_task_id uuid)
-returns boolean language plpgsql stable
+-- The other tasks among an original and all its forks.
+create or replace function devart_private.related_tasks(p_task_id uuid)
+returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_root uuid := devart_private.root_of_forks(p_task_id);
 begin
-    return exists (
-        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.attempt = 0);
+    return array_remove(v_root || array(
+        select a.task_id from devart_private.replay_attempts a where a.root_task_id = v_root
+    ), p_task_id);
+end
+$$;
+
+-- Copies the `once` runs of related tasks, which may still be running, so that none is repeated.
+create or replace function devart_private.inherit_effects(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related uuid[] := devart_private.related_tasks(p_task_id);
+    v_run devart.tool_calls;
+begin
+    for v_run in
+        select c.* from devart.tool_calls c
+        where c.task_id = any (v_related) and c.effect = 'once' and c.replay_of is null
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by c.created_at desc, c.attempt desc
+    loop
+        v_run.outcome := replace(v_run.outcome, 'running', 'unknown');
+        perform devart_private.inherit_tool_call(p_task_id, v_run);
+    end loop;
 end
 $$;
 
@@ -70,7 +90,8 @@ declare
 begin
     for v_row in
         select l.*, count(*) over (
-            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}') > 1 as is_ambiguous
+            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}'
+        ) > 1 as is_ambiguous
         from devart_private.calls_leading_to(p_from.task_id, p_from.attempt, false) l
         order by l.number
     loop
@@ -115,8 +136,9 @@ begin
         from devart.call_numbers(v_id) n;
     end if;
     v_fork := devart_private.copy_task(v_id, null, fork_task.capabilities, null);
-    insert into devart_private.replay_attempts (task_id, attempt, committed_at, is_exact)
-    values (v_fork.id, 0, clock_timestamp(), exists (
+    insert into devart_private.replay_attempts (
+        task_id, attempt, root_task_id, committed_at, is_exact)
+    values (v_fork.id, 0, devart_private.root_of_forks(v_id), clock_timestamp(), exists (
         select from devart_private.replay_attempts a
         where a.task_id = v_id and a.attempt >= v_from.attempt and a.is_exact));
     perform devart_private.inherit_model_calls(v_fork.id, v_from, fork_task.from_call);
@@ -132,7 +154,7 @@ begin
     where s.effect = 'once' and s.tries > 0
        or s.status = 'DONE' and s.finished_at < v_from.created_at
           -- A fork has children of its own.
-          and not (s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$');
+          and not devart_private.is_children_wait(s);
     return v_fork;
 end
 $$;

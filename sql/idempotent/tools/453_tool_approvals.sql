@@ -61,7 +61,8 @@ declare
     v_is_needed boolean := p_needs_approval
         or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
     v_request devart.approvals;
-    v_is_first boolean := p_call.attempt = 1 and not devart_private.is_fork(p_call.task_id);
+    v_is_first boolean :=
+        p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
     v_approval devart.approvals;
     v_decision jsonb;
 begin

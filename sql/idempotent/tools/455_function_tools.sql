@@ -88,7 +88,9 @@ begin
     if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
-    if v_decision ->> 'verdict' = 'run' then
+    if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
+        v_decision := devart_private.fail_without_progress(v_call, lease_token, 'waits');
+    elsif v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
         v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);

@@ -127,3 +127,21 @@ async fn a_wrong_number_expired_prompts_and_a_missing_right_are_named() -> Resul
     assert_eq!(world.value("select count(*) from devart.tasks").await?, 2);
     Ok(())
 }
+
+#[tokio::test]
+async fn an_original_and_its_other_forks_do_not_repeat_the_effect_of_a_fork() -> Result<()> {
+    let world = start().await?;
+    let mut original = Attempt::first(&world, false).await?;
+    let mut fork = Attempt::first(&world, false).await?;
+    let mut talk = Conversation::new(PLAN);
+    original.run(&mut talk, 1).await?;
+    for expected in [[2, 1, 0, 0], [2, 0, 1, 0]] {
+        original.value("select devart.fork_task(TASK, 1)").await?;
+        fork.next().await?;
+        fork.run(&mut Conversation::new(PLAN), 2).await?;
+        assert_eq!(fork.counts().await?, json!(expected));
+    }
+    original.run(&mut talk, 1).await?;
+    assert_eq!(original.counts().await?, json!([2, 0, 1, 0]));
+    Ok(())
+}

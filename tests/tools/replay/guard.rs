@@ -111,3 +111,51 @@ async fn after_two_unused_approvals_the_task_fails_with_what_changes() -> Result
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_decision_about_one_recipient_is_not_applied_to_another() -> Result<()> {
+    let world = start().await?;
+    let write = |to: &str| {
+        let call = json!({"to": to, "text": "We are sorry."});
+        Conversation::new(&format!("{}\ncall send_email {call}", Uuid::now_v7()))
+    };
+    let (ada, bob) = (("ada", "reject"), ("bob", "approve"));
+    for decisions in [[ada, bob], [bob, ada]] {
+        let mut attempt = Attempt::first(&world, false).await?;
+        attempt.run(&mut write("ada"), 1).await?;
+        attempt.crash().await?;
+        for (to, decision) in decisions {
+            attempt.run(&mut write(to), 1).await?;
+            attempt.decide(decision).await?;
+        }
+        for to in ["bob", "ada"] {
+            attempt.run(&mut write(to), 1).await?;
+        }
+        let sent = "select array_agg(arguments::json ->> 'to' order by created_at)
+            from devart.tool_calls
+            where task_id = TASK and outcome = 'succeeded' and replay_of is null";
+        assert_eq!(attempt.value(sent).await?, json!(["ada", "bob"]));
+        attempt.complete().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_task_fails_if_each_attempt_waits_inside_another_call() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    for wording in 0..2 {
+        attempt.begin("look_up", &json!({"text": wording})).await?;
+        attempt.value("select devart.yield_tool_call(TASK, LEASE, id) from devart.tool_calls where yielded is null").await?;
+        attempt.crash().await?;
+    }
+    let permit = attempt.begin("look_up", &json!({"text": 2})).await?;
+    assert!(
+        permit["error"]
+            .to_string()
+            .contains("Two waits went unused"),
+        "{permit}"
+    );
+    assert_eq!(attempt.status().await?, "FAILED");
+    Ok(())
+}

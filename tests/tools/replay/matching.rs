@@ -276,3 +276,24 @@ async fn a_call_that_a_step_or_a_checkpoint_skips_is_not_given_to_the_next_agent
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn the_tool_calls_of_parallel_agents_are_attributed_by_their_arguments() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    let mut responses = Vec::new();
+    for route in ROUTES {
+        let talk = Conversation::new(r#"call send_email {"text": "We are sorry."}"#);
+        responses.push(Conversation { route, ..talk }.ask(&attempt).await?);
+    }
+    for response in responses {
+        attempt.call("send_email", &response.arguments).await?;
+    }
+    let routes = "select array_agg(m.route order by c.created_at)
+        from devart.tool_calls c join devart.model_calls m on m.id = c.asked_by";
+    assert_eq!(
+        world.value(routes).await?,
+        json!(["chat", "responses", "messages"])
+    );
+    Ok(())
+}
