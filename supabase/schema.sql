@@ -6816,13 +6816,17 @@ create table devart_private.replay_attempts (
     committed_at timestamptz,
     -- Only identical requests match, in this attempt and for its calls in later ones.
     is_exact boolean not null default false,
+    -- For attempt 0, the first original in the chain of forks.
+    root_task_id uuid,
     primary key (task_id, attempt)
 );
+create index replay_attempts_root_idx on devart_private.replay_attempts (root_task_id)
+    where root_task_id is not null;
 
 create index approvals_in_place_idx on devart.approvals (subject_id)
     where status = 'PENDING' and detail ? 'waits_until';
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'b0c5ed408c7f950f8eae259ea26f45e915a318c195a8b7e7e7390888e2ab61b4');
+insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'dba5128924957d602caa7cd79bf3eb5df1b7550379e2a25605c37457cae75cc4');
 commit;
 
 -- ---- sql/idempotent/090_current_project.sql ----
@@ -24996,10 +25000,10 @@ declare
               > p_earlier.created_at + p_earlier.duration_ms * interval '1 millisecond');
 begin
     if p_earlier.turn -> 'calls' <> '[]' then
-        return v_id = any (v_resumed) or exists (
-            select from devart.tool_calls c
-            where c.task_id = p_call.task_id and c.asked_by = v_id and c.nested_in && v_saved
-        ) or coalesce((
+        return v_id = any (v_resumed) or (
+            select bool_and((c.nested_in && v_saved) is true) from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.asked_by = v_id
+        ) is true or coalesce((
             -- A step that is running again explains the request.
             select bool_or(s.key = any (v_saved))
                 and not bool_or(s.status = 'RUNNING' and s.tries > 1)
@@ -25085,7 +25089,7 @@ begin
         case when p_old.turn -> 'tools' <> p_new.turn -> 'tools' then 'the tools' end,
         case when p_old.model_asked <> p_new.model_asked then 'the model' end,
         case when p_old.turn -> 'results' <> p_new.turn -> 'results' then 'a tool result' end
-    ), '(.*),', '\1 and'), ''), 'an earlier message or a parameter');
+    ), '(.*),', e'\\1 and'), ''), 'an earlier message or a parameter');
 end
 $$;
 
@@ -31713,7 +31717,8 @@ declare
     v_is_needed boolean := p_needs_approval
         or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
     v_request devart.approvals;
-    v_is_first boolean := p_call.attempt = 1 and not devart_private.is_fork(p_call.task_id);
+    v_is_first boolean :=
+        p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
     v_approval devart.approvals;
     v_decision jsonb;
 begin
@@ -32031,7 +32036,9 @@ begin
     if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
-    if v_decision ->> 'verdict' = 'run' then
+    if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
+        v_decision := devart_private.fail_without_progress(v_call, lease_token, 'waits');
+    elsif v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
         v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);
@@ -33080,7 +33087,39 @@ begin
 end
 $$;
 
--- The response that most likely asked for this call: the latest one whose tool calls have not been
+-- How many arguments two calls have in common.
+create or replace function devart_private.equal_arguments(p_one text, p_other text)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select count(*) from jsonb_each(p_one::jsonb) a
+        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
+exception when data_exception or program_limit_exceeded then
+    -- jsonb refuses some valid JSON.
+    return 0;
+end
+$$;
+
+-- Of the responses of parallel agents, the one with the most similar call, or else the first.
+create or replace function devart_private.closest_response(p_ids uuid[], p_arguments text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select r.id from unnest(p_ids) with ordinality as r (id, n)
+        left join devart_private.model_bodies b on b.call_id = r.id
+        left join lateral jsonb_path_query(
+            b.response::jsonb, 'strict $.** ? (exists (@.name))') as c (call) on true
+        order by devart_private.equal_arguments(
+            coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
+        limit 1);
+exception when data_exception or program_limit_exceeded then
+    return p_ids[1];
+end
+$$;
+
+-- The response that most likely asked for this call: one whose tool calls have not been
 -- answered. Neither frameworks nor MCP pass on the id that the model gave the call.
 create or replace function devart_private.asking_response(p_call devart.tool_calls)
 returns uuid language plpgsql stable
@@ -33089,6 +33128,7 @@ declare
     v_row record;
     v_attempt int;
     v_answered text[] := '{}';
+    v_named uuid[];
     v_other uuid;
 begin
     for v_row in
@@ -33102,7 +33142,7 @@ begin
         if v_row.is_streaming
            or v_row.turn -> 'calls' <> '[]' and not v_row.turn -> 'ids' ?| v_answered then
             if devart_private.times_called(v_row.turn, p_call.server, p_call.tool) > 0 then
-                return v_row.id;
+                v_named := v_named || v_row.id;
             elsif v_attempt = p_call.attempt then
                 -- The model may know the tool by another name.
                 v_other := coalesce(v_other, v_row.id);
@@ -33110,7 +33150,9 @@ begin
         end if;
         v_answered := v_answered || (v_row.turn ->> 'answers');
     end loop;
-    return v_other;
+    return case when cardinality(v_named) > 1
+        then devart_private.closest_response(v_named, p_call.arguments)
+        else coalesce(v_named[1], v_other) end;
 end
 $$;
 
@@ -33326,29 +33368,22 @@ $$;
 
 -- A user's decision about a run: approve (later calls run too), reject (they get its result), or
 -- none. An approval ends when the run is replayed, since it is then part of the conversation again.
-create or replace function devart_private.decision_about_run(p_task_id uuid, p_run_id uuid)
+-- p_similarity: how many arguments the new call shares with the run. A decision about a call to Bob
+-- says nothing about a call to Ada, so it counts only if the user saw a case that was no clearer.
+create or replace function devart_private.decision_about_run(
+    p_task_id uuid, p_run_id uuid, p_similarity int
+)
 returns table (approval_id uuid, decision text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select a.id, a.decision from devart.approvals a
     where a.subject_id = p_task_id and a.detail -> 'repeats' ? p_run_id::text
-      and (a.decision = 'reject' or a.decision = 'approve' and not exists (
-          select from devart.tool_calls c
-          where c.task_id = p_task_id and c.replay_of = p_run_id and c.created_at > a.decided_at))
+      and case a.decision
+          when 'reject' then p_similarity >= (a.detail -> 'similarity')::int
+          when 'approve' then p_similarity <= (a.detail -> 'similarity')::int and not exists (
+              select from devart.tool_calls c
+              where c.task_id = p_task_id and c.replay_of = p_run_id
+                and c.created_at > a.decided_at) end
     order by a.id desc limit 1
-$$;
-
--- How many arguments two calls have in common.
-create or replace function devart_private.equal_arguments(p_one text, p_other text)
-returns int language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select count(*) from jsonb_each(p_one::jsonb) a
-        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some valid JSON.
-    return 0;
-end
 $$;
 
 -- Null if the call repeats nothing. Otherwise the verdict is ask (with repeats, the runs to decide
@@ -33357,29 +33392,28 @@ create or replace function devart_private.guard_tool_call(p_call devart.tool_cal
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_undecided uuid[];
-    v_reused uuid[];
+    v_ids uuid[] := devart_private.repeated_runs(p_call, p_options);
+    v_best record;
     v_run devart.tool_calls;
 begin
-    select array_agg(r.id order by r.n) filter (where d.decision is null),
-        array_agg(r.id) filter (where d.decision = 'reject')
-    into v_undecided, v_reused
-    from unnest(devart_private.repeated_runs(p_call, p_options)) with ordinality as r (id, n)
-    left join lateral devart_private.decision_about_run(p_call.task_id, r.id) d on true;
-    select c.* into v_run from devart.tool_calls c where c.id = any (v_undecided || v_reused)
-    order by devart_private.equal_arguments(c.arguments, p_call.arguments) desc, c.created_at
-    limit 1;
+    select c.id, s.similarity, d.approval_id into v_best
+    from devart.tool_calls c
+    cross join lateral devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
+    left join lateral devart_private.decision_about_run(c.task_id, c.id, s.similarity) d on true
+    where c.id = any (v_ids) and d.decision is distinct from 'approve'
+    order by s.similarity desc, c.created_at limit 1;
+    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
     if not found then
         return null;
-    elsif v_run.id = any (v_undecided) then
-        return jsonb_build_object('verdict', 'ask', 'repeats', v_undecided);
+    elsif v_best.approval_id is null then
+        return jsonb_build_object(
+            'verdict', 'ask', 'repeats', v_ids, 'similarity', v_best.similarity);
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
     elsif v_run.outcome in ('running', 'unknown') then
         v_run := devart_private.confirm_tool_run(v_run.id, null);
     end if;
-    select d.approval_id into p_call.approval_id
-    from devart_private.decision_about_run(p_call.task_id, v_run.id) d;
+    p_call.approval_id := v_best.approval_id;
     return devart_private.reuse_tool_run(p_call, v_run);
 end
 $$;
@@ -33434,14 +33468,34 @@ begin
 end
 $$;
 
+-- Whether this is a new call of a tool inside which two attempts have waited, in calls that were
+-- never made again.
+create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 2 and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+    ) and 1 < (
+        select count(distinct w.attempt) from devart.tool_calls w
+        where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
+          and w.outcome = 'running' and w.attempt < p_call.attempt
+          and devart_private.is_same_life(w.task_id, w.created_at)
+          and not exists (
+              select from devart.tool_calls c
+              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
+end
+$$;
+
 create or replace function devart_private.fail_without_progress(
-    p_call devart.tool_calls, p_lease_token uuid
+    p_call devart.tool_calls, p_lease_token uuid, p_unused text
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_error text := format(
-        'Two approvals went unused, because each attempt calls %s with other arguments. %s',
+        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
         devart_private.tool_name(p_call),
         coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
             'Generate values that vary inside the tool, and start every attempt with the same '
@@ -33457,7 +33511,7 @@ $$;
 
 -- The request for a call, with what the same tool has already done in this task.
 create or replace function devart_private.described_tool_request(
-    p_call devart.tool_calls, p_repeats jsonb
+    p_call devart.tool_calls, p_decision jsonb
 )
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -33476,8 +33530,9 @@ begin
         return v_request;
     end if;
     v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
-        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_repeats));
-    v_request.summary := case when p_repeats is null
+        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
+        'similarity', p_decision -> 'similarity'));
+    v_request.summary := case when not p_decision ? 'repeats'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         else format(
             'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
@@ -33568,11 +33623,11 @@ begin
     if v_until is null and v_is_busy then
         return '{"verdict": "busy"}';
     elsif v_unused > 1 then
-        return devart_private.fail_without_progress(p_call, v_lease_token);
+        return devart_private.fail_without_progress(p_call, v_lease_token, 'approvals');
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(p_call, p_decision -> 'repeats');
+    v_request := devart_private.described_tool_request(p_call, p_decision);
     if p_decision ->> 'verdict' = 'ask_again' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a
@@ -33666,6 +33721,14 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
 $$;
 
+-- A wait that has expired is known only by its default key.
+create or replace function devart_private.is_children_wait(p_step devart.task_steps)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_step.effect = 'wait'
+        and (p_step.result @> '{"reason": "children"}' or p_step.key ~ '^children($|#| in )')
+$$;
+
 -- Errors: P0002 no such task, 42501.
 create or replace function devart_private.task_with_prompts(p_task_id uuid)
 returns devart.tasks language plpgsql stable
@@ -33749,7 +33812,7 @@ begin
         'steps', array(
             select json_build_object(
                 'key', s.key, 'effect', s.effect, 'result', coalesce(s.result_json, case
-                    when s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$'
+                    when devart_private.is_children_wait(s)
                     then s.result || devart_private.children_in_short(s.task_id)
                     else s.result end::json))
             from devart_private.plain_steps(v_task.id) s
@@ -33808,27 +33871,47 @@ begin
 end
 $$;
 
--- Copies the `once` calls of a fork's original, which may still be running. Does nothing for a task
--- that is not a fork.
-create or replace function devart_private.inherit_effects(p_task_id uuid)
-returns void language plpgsql
+-- The first original of a fork, or else the task itself.
+create or replace function devart_private.root_of_forks(p_task_id uuid)
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if devart_private.is_fork(p_task_id) then
-        perform devart_private.inherit_tool_call(p_task_id, r.call) from (
-            select c as call from devart.tasks t
-            cross join lateral devart_private.tool_outcomes(t.replay_of, 'infinity') c
-            where t.id = p_task_id and c.effect = 'once' and c.outcome <> 'rejected') r;
-    end if;
+    return coalesce((
+        select a.root_task_id from devart_private.replay_attempts a
+        where a.task_id = p_task_id and a.attempt = 0), p_task_id);
 end
 $$;
 
-create or replace function devart_private.is_fork(p_task_id uuid)
-returns boolean language plpgsql stable
+-- The other tasks among an original and all its forks.
+create or replace function devart_private.related_tasks(p_task_id uuid)
+returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_root uuid := devart_private.root_of_forks(p_task_id);
 begin
-    return exists (
-        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.attempt = 0);
+    return array_remove(v_root || array(
+        select a.task_id from devart_private.replay_attempts a where a.root_task_id = v_root
+    ), p_task_id);
+end
+$$;
+
+-- Copies the `once` runs of related tasks, which may still be running, so that none is repeated.
+create or replace function devart_private.inherit_effects(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related uuid[] := devart_private.related_tasks(p_task_id);
+    v_run devart.tool_calls;
+begin
+    for v_run in
+        select c.* from devart.tool_calls c
+        where c.task_id = any (v_related) and c.effect = 'once' and c.replay_of is null
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by c.created_at desc, c.attempt desc
+    loop
+        v_run.outcome := replace(v_run.outcome, 'running', 'unknown');
+        perform devart_private.inherit_tool_call(p_task_id, v_run);
+    end loop;
 end
 $$;
 
@@ -33844,7 +33927,8 @@ declare
 begin
     for v_row in
         select l.*, count(*) over (
-            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}') > 1 as is_ambiguous
+            partition by (l.call).turn -> 'position', (l.call).turn #> '{after,-1}'
+        ) > 1 as is_ambiguous
         from devart_private.calls_leading_to(p_from.task_id, p_from.attempt, false) l
         order by l.number
     loop
@@ -33889,8 +33973,9 @@ begin
         from devart.call_numbers(v_id) n;
     end if;
     v_fork := devart_private.copy_task(v_id, null, fork_task.capabilities, null);
-    insert into devart_private.replay_attempts (task_id, attempt, committed_at, is_exact)
-    values (v_fork.id, 0, clock_timestamp(), exists (
+    insert into devart_private.replay_attempts (
+        task_id, attempt, root_task_id, committed_at, is_exact)
+    values (v_fork.id, 0, devart_private.root_of_forks(v_id), clock_timestamp(), exists (
         select from devart_private.replay_attempts a
         where a.task_id = v_id and a.attempt >= v_from.attempt and a.is_exact));
     perform devart_private.inherit_model_calls(v_fork.id, v_from, fork_task.from_call);
@@ -33906,7 +33991,7 @@ begin
     where s.effect = 'once' and s.tries > 0
        or s.status = 'DONE' and s.finished_at < v_from.created_at
           -- A fork has children of its own.
-          and not (s.effect = 'wait' and s.key ~ '^children(#[0-9]+)?$');
+          and not devart_private.is_children_wait(s);
     return v_fork;
 end
 $$;
