@@ -102,7 +102,7 @@ async fn a_conversation_of_200_turns_takes_at_most_three_times_its_final_size() 
             .push(reply);
         // When another test drops a database, every session forgets the page that it was filling.
         // Vacuum records the free space there, so that it is used again.
-        sqlx::raw_sql("vacuum devart_private.model_messages")
+        sqlx::raw_sql("vacuum devart_private.model_messages, devart_private.model_bodies")
             .execute(&world.db.owner)
             .await?;
     }
