@@ -6804,14 +6804,16 @@ alter table devart.model_calls add column turn jsonb, add column request_changes
 alter table devart.tool_calls
     add column extra text,
     add column asked_by uuid,
-    add column nested_in text[],
+    add column nested_in text[] constraint tool_calls_nested_in_check
+        check (array_ndims(nested_in) = 1 and array_lower(nested_in, 1) = 1),
     add column yielded boolean;
 
 -- Attempt 0 is the record that a fork inherits.
 create table devart_private.replay_attempts (
     -- Not a foreign key. tasks_after_delete_steps deletes the rows of a task.
     task_id uuid not null,
-    attempt int not null,
+    attempt int not null
+        constraint replay_attempts_attempt_check check (attempt between 0 and 1000000000),
     -- When the attempt last started a `once` step or tool, or asked a user about an action.
     committed_at timestamptz,
     -- Only identical requests match, in this attempt and for its calls in later ones.
@@ -6826,7 +6828,7 @@ create index replay_attempts_root_idx on devart_private.replay_attempts (root_ta
 create index approvals_in_place_idx on devart.approvals (subject_id)
     where status = 'PENDING' and detail ? 'waits_until';
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'dba5128924957d602caa7cd79bf3eb5df1b7550379e2a25605c37457cae75cc4');
+insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'c0f27fabfbe33b52d573ad6eb32895ed69c737dee379fefc6ab56683bc2256a4');
 commit;
 
 -- ---- sql/idempotent/090_current_project.sql ----
