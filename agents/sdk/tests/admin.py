@@ -52,6 +52,24 @@ class Admin:
         row = self._send("POST", "/api/agents/register", body)
         return Agent(row["id"], row["api_key"], capability)
 
+    def application_key(self) -> str:
+        body = {
+            "name": f"app-{uuid.uuid4()}",
+            "role": "supervisor",
+            "scopes": ["tasks", "workflows"],
+        }
+        key: str = self._send("POST", "/api/service-accounts", body)["api_key"]
+        return key
+
+    def add_workflow(self, name: str, agent: Agent, title: str) -> None:
+        task = {"key": "a", "title_template": title, "required_capabilities": [agent.capability]}
+        schema = {"properties": {"who": {"type": "string"}}}
+        body = {"name": name, "variables_schema": schema, "templates": [task]}
+        self._send("POST", "/api/workflows", body)
+
+    def record(self, task_id: str) -> bytes:
+        return self._http.get(f"/api/tasks/{task_id}/record").raise_for_status().content
+
     def deactivate(self, agent: Agent) -> None:
         self._send("PUT", f"/api/agents/{agent.id}/activation", {"active": False})
 

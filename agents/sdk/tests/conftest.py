@@ -6,6 +6,7 @@ RabbitMQ.
 
 from __future__ import annotations
 
+import functools
 import os
 import random
 import signal
@@ -22,7 +23,7 @@ from consuming import RecordingSDK
 from ledger import Ledger
 from stand_in import StandIn, stand_in
 
-from devart import Client
+from devart import Client, Devart, TaskHandle
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -96,6 +97,23 @@ def ledger(short_pauses: None) -> Iterator[Ledger]:
 def client(admin: Admin, agent: Agent) -> Iterator[Client]:
     with Client(admin.api_url, agent.api_key) as client:
         yield client
+
+
+@pytest.fixture(scope="session")
+def application_key(admin: Admin) -> str:
+    return admin.application_key()
+
+
+@pytest.fixture
+def application(admin: Admin, application_key: str) -> Iterator[Devart]:
+    with Devart(admin.api_url, application_key) as application:
+        yield application
+
+
+@pytest.fixture
+def create(application: Devart, agent: Agent) -> Callable[..., TaskHandle]:
+    """Create a task for `agent`, as an application."""
+    return functools.partial(application.tasks.create, capability=agent.capability, max_retries=0)
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""devart: the Python SDK for agents.
+"""devart: the Python SDK for agents, and for the applications that use them (`Devart`).
 
 A whole agent::
 
@@ -11,7 +11,14 @@ A whole agent::
         sdk.start_consuming(handle)
 """
 
+from devart._application.async_client import AsyncDevart, AsyncTaskHandle
+from devart._application.client import Devart
+from devart._application.events import Question, StreamEvent
+from devart._application.tasks import TaskHandle, Tasks
+from devart._application.workflows import WorkflowRun, Workflows
 from devart._money.gateway import GatewayOptions
+from devart._turns.files import TaskFile
+from devart._turns.turns import Turn
 from devart.agent import AgentSDK
 from devart.approvals import Approval
 from devart.async_agent import AsyncAgentSDK
@@ -23,6 +30,7 @@ from devart.errors import (
     Forbidden,
     InvalidArgument,
     LeaseLost,
+    NoResult,
     NotFound,
     ServerError,
     StepRefused,
@@ -74,6 +82,8 @@ __all__ = [
     "AgentSDK",
     "Approval",
     "AsyncAgentSDK",
+    "AsyncDevart",
+    "AsyncTaskHandle",
     "BudgetRefused",
     "ChangedFile",
     "Charge",
@@ -81,6 +91,7 @@ __all__ = [
     "Client",
     "CommandResult",
     "Conflict",
+    "Devart",
     "DevartError",
     "Event",
     "Forbidden",
@@ -92,11 +103,13 @@ __all__ = [
     "InvalidArgument",
     "LeaseLost",
     "LostLease",
+    "NoResult",
     "NotFound",
     "Passage",
     "PatchLine",
     "PullRequest",
     "PullRequestFiles",
+    "Question",
     "ReviewComment",
     "Sandbox",
     "ServerError",
@@ -105,21 +118,28 @@ __all__ = [
     "Step",
     "StepRefused",
     "Stop",
+    "StreamEvent",
     "Task",
     "TaskDeclined",
     "TaskFailed",
+    "TaskFile",
+    "TaskHandle",
     "TaskLogHandler",
     "TaskRecord",
     "TaskState",
     "TaskStopped",
     "TaskThreads",
     "TaskWaits",
+    "Tasks",
     "TooMany",
     "ToolError",
     "ToolRejected",
+    "Turn",
     "Unauthorized",
     "Unavailable",
     "Worker",
+    "WorkflowRun",
+    "Workflows",
     "__version__",
     "json_form",
 ]

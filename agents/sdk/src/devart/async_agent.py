@@ -232,6 +232,16 @@ class AsyncAgentSDK(Tools):
     resume_work = _in_thread(AgentSDK.resume_work)
     pause = _in_thread(AgentSDK.pause)
     resume = _in_thread(AgentSDK.resume)
+    ask = _in_thread(AgentSDK.ask)
+    history = _in_thread(AgentSDK.history)
+    customer = _in_thread(AgentSDK.customer)
+    files = _in_thread(AgentSDK.files)
+    read_file = _in_thread(AgentSDK.read_file)
+    write_file = _in_thread(AgentSDK.write_file)
+
+    async def stream(self, chunk: object, *, task: Task | None = None) -> None:
+        """Send text or JSON to the task's readers; see `AgentSDK.stream`."""
+        self.sdk.stream(chunk, task=task)
 
     @overload
     def gateway(self, task: Task) -> Coroutine[Any, Any, GatewayOptions]: ...

@@ -24,7 +24,7 @@ from devart._core.logs import get_logger
 from devart._core.models import HeartbeatAnswer, PayloadT, Task, TaskRecord, TaskState
 from devart._core.text import storable
 from devart._core.threads import in_thread
-from devart._core.usd import exact_usd
+from devart._core.usd import estimated_usd, exact_usd
 from devart._github.reviews import Reviews
 from devart._logs.append import TaskLogs
 from devart._logs.buffer import buffers
@@ -33,12 +33,14 @@ from devart._money.late_settlements import LateSettlements
 from devart._money.money import Money
 from devart._sandbox.sandboxes import Sandboxes
 from devart._steps.approvals import Approvals
-from devart._steps.durable import Durable
+from devart._streams.streams import Streams, flush_stream_before
 from devart._tools.tools import Tools
 from devart._transport.answers import read_answer
 from devart._transport.completions import Completions
 from devart._transport.newer_api import NewerApi
 from devart._transport.transport import Patience, Transport
+from devart._turns.files import Uploads
+from devart._turns.turns import Turns
 from devart._worker.at_work import begin_to_consume, end_to_consume, of_agent, others_who_consume
 from devart._worker.brake import Brake
 from devart._worker.handler import Handler
@@ -66,7 +68,7 @@ _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
 class Client(
-    Money, Gateway, Durable, Tools, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs
+    Money, Gateway, Turns, Streams, Tools, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs
 ):
     """An agent's HTTP connection to devart. Thread-safe.
 
@@ -106,6 +108,7 @@ class Client(
         # By process: what ran before a fork runs in the other one.
         self._workers: dict[int, Worker] = {}
         self._completions: dict[int, Completions] = {}
+        self._senders = {}
         self._at_work = of_agent(api_url, api_key)
         self._closing = False
 
@@ -139,6 +142,8 @@ class Client(
             self._close_connections()
 
     def _close_connections(self) -> None:
+        if sender := self._senders.get(os.getpid()):
+            sender.drain(_LEAVING_PATIENCE.retry_seconds)
         self._late_settlements.close()
         self._transport.close()
 
@@ -342,6 +347,7 @@ class Client(
         alone = functools.partial(self._report, task.id, "PUT", "status", body)
         with self._in_use():
             buffers.flush_before("/status", body)
+            flush_stream_before("/status", body, self._patience)
             state = self._own_completions().complete(item, self._call, alone)
         task.reported = True
         return state
@@ -395,6 +401,8 @@ class Client(
         timeout_seconds: int | None = None,
         concurrency_key: str | None = None,
         concurrency_limit: int | None = None,
+        budget_usd: Decimal | int | str | float | None = None,
+        files: Uploads = (),
         key: str | None = None,
     ) -> TaskRecord:
         """Create a task. An agent can create only children of a task that it is running.
@@ -419,6 +427,8 @@ class Client(
             concurrency_key: tasks with the same key share a limit on how many run at once. Up to
                 200 characters. It is not inherited from the parent.
             concurrency_limit: the most tasks of that key that run at once; None means 1.
+            budget_usd: the most that the task and its children may spend.
+            files: its input files; see `Tasks.create`.
             key: an idempotency key among the parent's children, so that a retry of the parent finds
                 this task again. Up to 150 printable ASCII characters.
 
@@ -454,6 +464,10 @@ class Client(
             body["concurrency_key"] = arguments.identifier("concurrency_key", concurrency_key)
         if concurrency_limit is not None:
             body["concurrency_limit"] = arguments.whole("concurrency_limit", concurrency_limit, 1)
+        if budget_usd is not None:
+            body["budget_usd"] = estimated_usd("budget_usd", budget_usd)
+        if uploads := self._file_routes().upload_inputs(files):
+            body["files"] = uploads
         # A lost answer is asked for again, so there is a key in any case.
         arguments.idempotency_key("key", key)
         name = None if key is None else f"child-{parent.id if parent else None}-{key}"
@@ -687,6 +701,7 @@ class Client(
         read: Callable[[Any], Any] = lambda answer: answer,
     ) -> Any:
         buffers.flush_before(path, body)
+        flush_stream_before(path, body, patience or self._patience)
         return self._transport.request(
             method, path, body, patience or self._patience, headers or {}, read
         )

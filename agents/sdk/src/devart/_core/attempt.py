@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import os
 import threading
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -25,6 +26,8 @@ class Attempt:
         journals: what tools changed in each of a framework's contexts, by the context's id.
         has_older_api: whether the API is too old for tool calls that wait in place.
         is_draining: returns whether the worker is shutting down.
+        process_id: the process that claimed the task; None in a pickled copy.
+        outputs: holds the state of the attempt's stream, once it has one.
     """
 
     def __init__(self) -> None:
@@ -38,6 +41,8 @@ class Attempt:
         self.journals: dict[int, Any] = {}
         self.has_older_api = False
         self.is_draining: Callable[[], bool] = lambda: False
+        self.process_id: int | None = os.getpid()
+        self.outputs: dict[object, Any] = {}
         self._occurrences: dict[bytes, Iterator[int]] = {}
 
     def next_occurrence(self, digest: bytes) -> int:
@@ -86,8 +91,8 @@ class Attempt:
     def __deepcopy__(self, _: object) -> Attempt:
         return self
 
-    def __reduce__(self) -> tuple[type[Attempt], tuple[()]]:
-        return Attempt, ()
+    def __reduce__(self) -> tuple[type[Attempt], tuple[()], dict[str, None]]:
+        return Attempt, (), {"process_id": None}
 
 
 class Work:

@@ -180,6 +180,14 @@ class ServerError(DevartError):
     """The API returned another 5xx status or a response that the SDK cannot parse."""
 
 
+class NoResult(DevartError):
+    """A task or run that an application waited for has failed, or was cancelled or skipped.
+
+    `code` is `failed`, `cancelled` or `skipped`. The message can contain the handler's traceback,
+    so do not show it to a customer.
+    """
+
+
 class TaskFailed(Exception):
     """Raise this in a handler to fail its task with a message instead of a traceback.
 

@@ -108,6 +108,11 @@ class Task(Generic[PayloadT]):
             pull_request=PullRequest.in_payload(row.get("payload")),
         )
 
+    @property
+    def message(self) -> str:
+        """The description, or else the title: the whole text that an application sent."""
+        return self.description or self.title
+
     def holds_money_for(self, service_id: str) -> bool:
         """Whether the task has an unused hold on this service."""
         if self.service_id != service_id:
@@ -149,7 +154,7 @@ class Task(Generic[PayloadT]):
 
 @dataclass(frozen=True)
 class TaskRecord:
-    """The current state of a task that this agent claimed or created.
+    """The state of a task.
 
     Attributes:
         id: the task's UUID.
@@ -166,6 +171,9 @@ class TaskRecord:
         trust: `internal`, or `external` if it contains untrusted input.
         concurrency_key: its concurrency key, if any.
         concurrency_limit: the most tasks of that key that run at once.
+        description: its description, if any.
+        customer: the application's id of its customer.
+        conversation: the application's id of its conversation.
     """
 
     id: str
@@ -183,6 +191,9 @@ class TaskRecord:
     trust: str = "internal"
     concurrency_key: str | None = None
     concurrency_limit: int | None = None
+    description: str | None = None
+    customer: str | None = None
+    conversation: str | None = None
 
     @classmethod
     def from_json(cls, row: Mapping[str, Any]) -> TaskRecord:
@@ -203,6 +214,9 @@ class TaskRecord:
             trust=row.get("trust", "internal"),
             concurrency_key=row.get("concurrency_key"),
             concurrency_limit=row.get("concurrency_limit"),
+            description=row.get("description"),
+            customer=row.get("customer"),
+            conversation=row.get("conversation"),
         )
 
 
@@ -259,12 +273,14 @@ class StepPermit:
         result: with DONE, what it gave.
         tries: how often it began.
         cost_usd: with DONE, US dollars that it cost.
+        streamed: with DONE, whether it wrote to the task's stream.
     """
 
     status: str
     result: Any
     tries: int
     cost_usd: Decimal | None
+    streamed: bool = False
 
     @classmethod
     def from_json(cls, answer: Mapping[str, Any]) -> StepPermit:
@@ -276,6 +292,7 @@ class StepPermit:
             result=answer.get("result"),
             tries=int(answer["tries"]),
             cost_usd=_optional_money(answer.get("cost_usd")),
+            streamed=bool(answer.get("streamed")),
         )
 
 

@@ -187,6 +187,8 @@ class Durable(Calls):
         ):
             # A stored idempotent response has lost the order of its keys.
             permit = self._call("POST", path, body, read=StepPermit.from_json)
+        if permit.streamed:
+            self._replay_stream(task, key)
         if permit.status == "ASKED":
             _leave(task, f"for approval of step {key}")
         return permit
@@ -222,18 +224,22 @@ class Durable(Calls):
         body = {"lease_token": task.lease_token, "error": error}
         self._call("POST", _step_path(task, key, "fail"), body)
 
-    def _outcome(self, task: Task[Any], wait: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _outcome(
+        self, task: Task[Any], wait: Mapping[str, Any], route: str = "wait"
+    ) -> Mapping[str, Any]:
         """Return what became of a wait; or leave the task."""
         body = {"lease_token": task.lease_token, **wait}
-        outcome = suspending(task, lambda: self._wait(task, body))
+        outcome = suspending(task, lambda: self._wait(task, body, route))
         if outcome is None:
             _leave(task, f"for {wait['step']}")
         return outcome
 
-    def _wait(self, task: Task[Any], body: Mapping[str, Any]) -> Mapping[str, Any] | None:
+    def _wait(
+        self, task: Task[Any], body: Mapping[str, Any], route: str
+    ) -> Mapping[str, Any] | None:
         # By the time that a lost answer is asked for again, the task has left: the key finds the
         # first answer.
-        path, headers = f"/api/tasks/{task.id}/wait", {"Idempotency-Key": str(uuid.uuid4())}
+        path, headers = f"/api/tasks/{task.id}/{route}", {"Idempotency-Key": str(uuid.uuid4())}
         with _between_steps():
             return cast(
                 "Mapping[str, Any] | None",

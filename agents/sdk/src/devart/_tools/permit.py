@@ -34,7 +34,7 @@ class Permit:
     Args:
         client: the agent's client.
         task: the task that makes the call.
-        request: the call's `tool`, `arguments`, `effect` and `approval`.
+        request: the call's `tool`, `arguments`, `effect`, `approval` and perhaps `approver`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
 
@@ -96,6 +96,8 @@ class Permit:
         occurrence = self.response.get("occurrence") or self._request["occurrence"]
         self.work.key = f"{self._digest.hex()[:16]}.{occurrence}"
         self.work.call_id = self.response.get("call_id")
+        if self.response.get("streamed"):
+            self._client._replay_stream(self.task, self.response["call_id"])
         return verdict == "run"
 
     def check_attempt(self) -> None:
@@ -124,10 +126,11 @@ class Permit:
                 if not self._client._newer_api.lacks(_NEWER, refusal):
                     raise
                 self._attempt.has_older_api = True
-        if self._wait or not self.replay:
+        if self._wait or not self.replay or "approver" in self._request:
             raise self._attempt.interrupt(
                 StepRefused(
-                    f"tool {self.tool} has wait= or replay=False, which need devart 0.6.0 or later"
+                    f"tool {self.tool} has approver=, wait= or replay=False, which need "
+                    "devart 0.6.0 or later"
                 )
             )
         return self._send("", self._request)

@@ -39,6 +39,7 @@ class Tools:
         on_reject: str = ...,
         wait: float = ...,
         replay: bool = ...,
+        approver: str | None = ...,
     ) -> _F: ...
 
     @overload
@@ -52,6 +53,7 @@ class Tools:
         on_reject: str = ...,
         wait: float = ...,
         replay: bool = ...,
+        approver: str | None = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -65,6 +67,7 @@ class Tools:
         on_reject: str = "return",
         wait: float = 0,
         replay: bool = True,
+        approver: str | None = None,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -88,6 +91,7 @@ class Tools:
             wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
                 before the task is suspended.
             replay: False runs the tool in every attempt, for tools that only read or set state.
+            approver: `customer` asks the task's customer for the approval; None asks a supervisor.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -102,6 +106,10 @@ class Tools:
             raise ValueError("wait must be from 0 to 86400 seconds")
         if not arguments.flag("replay", replay) and (approval or effect == "once"):
             raise ValueError('replay must be True for a tool with approval or effect="once"')
+        if approver not in (None, "customer"):
+            raise ValueError('approver must be "customer" or None')
+        if approver and not approval:
+            raise ValueError("approver needs approval=True, or a function as approval")
         if function is None:
             return functools.partial(
                 self.tool,
@@ -112,6 +120,7 @@ class Tools:
                 on_reject=on_reject,
                 wait=wait,
                 replay=replay,
+                approver=approver,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -124,6 +133,7 @@ class Tools:
             raises=on_reject == "raise",
             wait=math.ceil(wait),
             replay=replay,
+            approver=approver,
         ).wrapper()
 
 
@@ -140,6 +150,7 @@ class _Tool:
         raises: bool,
         wait: int,
         replay: bool,
+        approver: str | None,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -157,6 +168,7 @@ class _Tool:
         self._function = function
         self._effect = effect
         self._approval = approval
+        self._approver = approver
         self._task = task
         self._raises = raises
         self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
@@ -187,6 +199,8 @@ class _Tool:
                 "effect": self._effect,
                 "approval": asks,
             }
+            if asks and self._approver:
+                request["approver"] = self._approver
             permit = self._permit(task, request)
             return ToolCall(permit, self._values, injected, raises=self._raises)
         if self._client._is_consuming():

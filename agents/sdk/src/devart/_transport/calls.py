@@ -55,6 +55,10 @@ class Calls:
     ) -> Any:
         raise NotImplementedError
 
+    def _replay_stream(self, task: Task, scope: str) -> None:
+        """Put the chunks of a replayed step or tool call into this attempt's stream."""
+        raise NotImplementedError
+
     def _own_id(self, patience: Patience | None = None) -> str:
         """Return the id of the agent that calls."""
         raise NotImplementedError

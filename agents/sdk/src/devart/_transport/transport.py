@@ -33,6 +33,7 @@ _TOO_LARGE = frozenset({413, 414, 431})
 _NO_VERDICTS = frozenset({"no_answer", "not_devart", "unexpected_answer"})
 _PROBLEM = "application/problem+json"
 _ARCHIVE = "application/x-tar"
+BINARY = "application/octet-stream"
 _CONNECT_SECONDS = 5.0
 
 
@@ -98,15 +99,19 @@ class Transport:
         with self._of_this_process().in_use():
             yield
 
+    def client_options(self) -> dict[str, Any]:
+        """Return the arguments of an httpx client for the API."""
+        return {
+            "base_url": self.api_url,
+            "headers": self._headers,
+            "verify": _tls(),
+            # A proxy's loopback is not this machine's.
+            "trust_env": not is_loopback(self.api_url),
+        }
+
     def _connect(self) -> httpx.Client:
         try:
-            return httpx.Client(
-                base_url=self.api_url,
-                headers=self._headers,
-                verify=_tls(),
-                # A proxy's loopback is not this machine's.
-                trust_env=not is_loopback(self.api_url),
-            )
+            return httpx.Client(**self.client_options())
         except (ImportError, ValueError, httpx.InvalidURL) as error:
             raise ValueError(
                 f"cannot use the proxy in {' or '.join(proxy_variables())}: unset the variable or "
@@ -132,8 +137,8 @@ class Transport:
     ) -> Any:
         """Send a request and return what `read` makes of the decoded answer.
 
-        That is None when it has no content, and bytes for an archive. One that `read` does not
-        understand is asked for again. A `body` of bytes is an archive, and sent as it is.
+        That is None when it has no content, and bytes for a file. One that `read` does not
+        understand is asked for again. A `body` of bytes is sent as it is, by default as an archive.
 
         Raises:
             DevartError: the API refused, or did not answer within `patience`.
@@ -145,7 +150,7 @@ class Transport:
             "method": method,
             "url": path,
             "content": body if is_archive else exact_json.encode(body, self._hook),
-            "headers": {**headers, "Content-Type": _ARCHIVE} if is_archive else headers,
+            "headers": {"Content-Type": _ARCHIVE, **headers} if is_archive else headers,
         }
         with self._of_this_process().in_use() as pool, pool.borrow() as http:
             return self._until_answered(http, request, patience, read)
@@ -165,7 +170,7 @@ class Transport:
             except DevartError as error:
                 error.path = request["url"]
                 left = give_up_at - time.monotonic()
-                if not _may_pass(error) or left <= 0:
+                if not may_pass(error) or left <= 0:
                     raise
                 # Told to wait for longer than there is patience: there is one more attempt, at the
                 # end. It may have been one proxy of several that said so.
@@ -196,12 +201,26 @@ def _attempt(http: httpx.Client, request: dict[str, Any], answer_seconds: float)
         response = http.send(built, stream=True)
         read_limited(response, deadline)
     except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
-        raise Unavailable(
-            f"no response from the API: {error or type(error).__name__}", code="no_answer"
-        ) from error
+        raise no_response(error) from error
     if not response.is_success:
         raise _refusal(response)
+    if built.headers.get("Accept") == BINARY and _is_of_type(response, BINARY):
+        return response.content
     return _decoded(response)
+
+
+def no_response(error: Exception) -> Unavailable:
+    """Return the SDK's error for one of httpx."""
+    cause = str(error) or type(error).__name__
+    return Unavailable(f"no response from the API: {cause}", code="no_answer")
+
+
+def check_response(response: httpx.Response, media_type: str) -> None:
+    """Raise unless the response is a success of this type. An error's body must have been read."""
+    if not response.is_success:
+        raise _refusal(response)
+    if not _is_of_type(response, media_type):
+        raise _not_devart(response)
 
 
 def _built(http: httpx.Client, request: dict[str, Any], timeout: httpx.Timeout) -> httpx.Request:
@@ -271,7 +290,8 @@ def _seconds(header: str | None) -> float | None:
     return float(header) if header and header.isdecimal() else None
 
 
-def _may_pass(error: DevartError) -> bool:
+def may_pass(error: DevartError) -> bool:
+    """Return whether the request is worth repeating."""
     if error.code == "no_gateway":  # a missing setting, although its status is 503
         return False
     return error.status in _RETRIED_STATUSES or error.code in _NO_VERDICTS

@@ -12,9 +12,11 @@ from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from devart._core import exact_json
+from devart._transport.transport import BINARY
 from devart.testing._comparison import Comparison
 from devart.testing._loopback import KEY, listener
 from devart.testing._rehearsal import Rehearsal
+from devart.testing._rehearsed_turn import ROUTES, RehearsedTurn
 
 _Json = Mapping[str, Any]
 _MODEL_PATH = re.compile(r"(?:/v1)*/(chat(?=/)|responses|messages|embeddings)(?:/completions)?")
@@ -57,8 +59,15 @@ class Playback:
     """
 
     def __init__(
-        self, record: _Json, comparison: Comparison, tools: Collection[str], steps: Collection[str]
+        self,
+        record: _Json,
+        comparison: Comparison,
+        tools: Collection[str],
+        steps: Collection[str],
+        input_files: Mapping[str, bytes | str],
     ) -> None:
+        self._task = record["task"]
+        self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files)
         self.unused = list(_entries(record))
         self.failure: Exception | None = None
         self._comparison = comparison
@@ -74,10 +83,12 @@ class Playback:
             if self.failure is not None:
                 raise RecordMismatch(str(self.failure))
             try:
+                if ROUTES.fullmatch(path):
+                    return _encoded(self._turn.respond(path, {"archive": content}))
                 path, body = urlsplit(path).path, exact_json.decode(content or b"{}")
                 if match := _MODEL_PATH.fullmatch(path):
                     return self._model(body, match[1])
-                return "application/json", exact_json.encode(self._api(path, body))
+                return _encoded(self._api(path, body))
             except Exception as error:
                 self.failure = error
                 raise
@@ -88,6 +99,9 @@ class Playback:
                 return respond(self, body, *map(unquote, match.groups()))
         if _SIMULATED.fullmatch(path):
             return self._rehearsal._answer(path, body)
+        if path == f"/api/tasks/{self._task['id']}":
+            # The SDK reads a task's customer from its row.
+            return {"status": "IN_PROGRESS", "priority": "MEDIUM", "attempt": 1, **self._task}
         if path.startswith("/mcp/"):
             raise RecordMismatch(f"tool servers cannot be replayed, and the handler used {path}")
         raise RecordMismatch(
@@ -163,9 +177,16 @@ _ROUTES: Mapping[str, Callable[..., Any]] = {
     r"/api/tasks/[^/]+/tool-calls": Playback._tool,
     r"/api/tasks/[^/]+/tool-calls/[^/]+/(?:finish|yield)": lambda *_: None,
     r"/api/tasks/[^/]+/steps/([^/]+)/begin": Playback._step,
-    r"/api/tasks/[^/]+/wait": Playback._wait,
+    r"/api/tasks/[^/]+/(?:wait|questions)": Playback._wait,
+    r"/api/streams": lambda _, body: {"results": [{"code": "ok"} for _ in body["writes"]]},
     r"/api/approvals": Playback._approval,
 }
+
+
+def _encoded(response: object) -> tuple[str, bytes]:
+    if isinstance(response, bytes):
+        return BINARY, response
+    return "application/json", exact_json.encode(response)
 
 
 def _entries(record: _Json) -> Iterator[_Entry]:

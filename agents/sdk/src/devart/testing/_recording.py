@@ -6,13 +6,15 @@ import contextlib
 import copy
 import os
 import re
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
 
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
 from devart._logs.buffer import buffers
+from devart._streams.streams import flush_stream_before
+from devart._transport.transport import Patience
 from devart._worker.handler import HandlerRunner
 from devart.testing._comparison import Comparison
 from devart.testing._loopback import listener
@@ -60,6 +62,7 @@ class Recording:
         ignore_text: Collection[str | re.Pattern[str]] = (),
         ignore_fields: Collection[str] = (),
         allow_unused: bool = False,
+        input_files: Mapping[str, bytes | str] | None = None,
         **fields: Any,
     ) -> Any:
         """Run the handler once on the recorded task, and return its result or raise its error.
@@ -71,6 +74,7 @@ class Recording:
             ignore_text: regular expressions whose matches may differ, such as a time.
             ignore_fields: paths that may differ, such as `tools` or `messages[0].content`.
             allow_unused: whether the handler may leave recorded calls unused.
+            input_files: the contents of the task's input files by name, which a record lacks.
             fields: attributes of `Task` that replace the recorded ones, such as `payload`.
 
         Raises:
@@ -82,6 +86,8 @@ class Recording:
             raise TypeError("tools, steps, ignore_text and ignore_fields take lists, not strings")
         if unknown := set(tools) - {call["tool"] for call in self._record["tool_calls"]}:
             raise ValueError(f"the record has no call of {', '.join(sorted(map(str, unknown)))}")
+        if input_files is None and self._record["files"]:
+            raise ValueError("the task had input files: pass their contents as input_files")
         if os.environ.get("DEVART_API_URL") != listener().url:
             raise RuntimeError(
                 "call os.environ.update(offline_environment()) before importing the agent"
@@ -90,7 +96,8 @@ class Recording:
             it: self._record["task"][it] for it in ("id", "title", "description", "payload")
         }
         task = make_task(**{**copy.deepcopy(recorded), **fields})
-        playback = Playback(self._record, Comparison(ignore_fields, ignore_text), tools, steps)
+        comparison = Comparison(ignore_fields, ignore_text)
+        playback = Playback(self._record, comparison, tools, steps, input_files or {})
         with (
             listener().serving(playback.respond),
             contextlib.closing(HandlerRunner(handler)) as runner,
@@ -100,6 +107,7 @@ class Recording:
                 result = runner.run(task)
             finally:
                 buffers.flush_all()
+                flush_stream_before("/status", {"lease_token": task.lease_token}, Patience())
                 # A framework may have wrapped or swallowed these.
                 if error := playback.failure or task.attempt_state.interruption:
                     raise error.with_traceback(None) from None

@@ -6,7 +6,7 @@ import re
 import threading
 import uuid
 from base64 import b64decode
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from hashlib import sha256
@@ -17,13 +17,16 @@ from devart._core import exact_json
 from devart._core.errors import TaskWaits, error_from_problem
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
+from devart._streams.sender import Output
 from devart._transport.transport import Patience
+from devart._turns.turns import Turn
 from devart._worker.handler import HandlerRunner
 from devart.agent import AgentSDK
 from devart.async_agent import AsyncAgentSDK
 from devart.testing._in_lines import in_lines
 from devart.testing._rehearsed_sandboxes import Commands, RehearsedSandboxes
 from devart.testing._rehearsed_tools import RehearsedTools
+from devart.testing._rehearsed_turn import ROUTES, RehearsedStream, RehearsedTurn
 from devart.testing._sample_task import make_task
 
 _URL, _KEY = "http://rehearsal.invalid", "dva_rehearsal"
@@ -64,6 +67,11 @@ class Rehearsal:
         gateway: what `sdk.gateway` returns: the arguments for your model client, such as the
             `base_url` and `api_key` of a mock, or an `http_client` with a mock transport. These
             calls are not metered or replayed.
+        answers: answers to `sdk.ask` by the question's text. They are not checked against the
+            schema. Any other question times out.
+        history: the earlier turns, oldest first, such as `[Turn("Hello", "Hi!")]`.
+        input_files: the contents of the task's input files, by name.
+        customer: what `sdk.customer` returns.
 
     Attributes:
         sdk: the `AgentSDK` to give to the handler.
@@ -75,9 +83,11 @@ class Rehearsal:
         reviews: the posted reviews: `event`, `body` and `comments`.
         conclusions: the check conclusions: `conclusion`, `title` and `summary`.
         files: the sandboxes' files, by path. Put files here that a command would write.
+        chunks: the stream as a reader has it at the end.
+        output_files: the contents of the task's output files, by name.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - keyword options
         self,
         *,
         events: Mapping[str, Any] | None = None,
@@ -87,8 +97,17 @@ class Rehearsal:
         patches: Mapping[str, str] | None = None,
         commands: Commands = lambda _: "",
         gateway: Mapping[str, Any] | None = None,
+        answers: Mapping[str, Any] | None = None,
+        history: Sequence[Turn] = (),
+        input_files: Mapping[str, bytes | str] | None = None,
+        customer: str | None = None,
     ) -> None:
-        self.sdk: AgentSDK = _Stage(self._answer, gateway)
+        self._answers = answers or {}
+        self._stream = RehearsedStream()
+        self._turn = RehearsedTurn(history, input_files or {})
+        self.chunks = self._stream.chunks
+        self.output_files = self._turn.outputs
+        self.sdk: AgentSDK = _Stage(self._answer, gateway, self._stream, customer)
         self.async_sdk = AsyncAgentSDK(_URL, _KEY)
         self.async_sdk.sdk = self.sdk
         self.steps: dict[str, Any] = {}
@@ -136,6 +155,7 @@ class Rehearsal:
             while self.attempts < _MOST_ATTEMPTS:
                 self.attempts += 1
                 self._running.clear()
+                self.chunks.clear()
                 self._tools.start_attempt()
                 self._crashed = False
                 task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
@@ -160,11 +180,19 @@ class Rehearsal:
             if (match := pattern.fullmatch(path)) is not None:
                 with self._lock:
                     return answer(self, body, *map(unquote, match.groups()))
+        if ROUTES.fullmatch(path):
+            return self._turn.respond(path, body)
         return self._sandboxes.answer(path, body)
 
     def _begin_step(self, body: Mapping[str, Any], key: str) -> Any:
         if key in self.steps:
-            return {"status": "DONE", "result": self.steps[key], "tries": self._tries[key]}
+            return {
+                "status": "DONE",
+                "result": self.steps[key],
+                "tries": self._tries[key],
+                "streamed": key in self._stream.by_scope,
+            }
+        self._stream.by_scope.pop(key, None)
         if body["effect"] == "once" and key in self._tries and key not in self._allowed:
             self._refuse_running_step()
             self._allowed.add(key)
@@ -184,7 +212,10 @@ class Rehearsal:
     def _begin_tool(self, body: Mapping[str, Any]) -> Any:
         if self._crashed:
             raise Crash("the agent has crashed")
-        return self._tools.begin(body)
+        response = self._tools.begin(body)
+        if response["verdict"] == "run":
+            self._stream.by_scope.pop(response["call_id"], None)
+        return {**response, "streamed": response.get("call_id") in self._stream.by_scope}
 
     def _finish_tool(self, body: Mapping[str, Any], call_id: str) -> None:
         self._crash_after(self._tools.finish(body, call_id))
@@ -213,6 +244,12 @@ class Rehearsal:
             else {"reason": "expired"}
         )
         return {"waiting": True}
+
+    def _question(self, body: Mapping[str, Any]) -> Any:
+        response = self._wait(body)
+        if body["text"] in self._answers:
+            self._waits[body["step"]] = {"reason": "answer", "answer": self._answers[body["text"]]}
+        return response
 
     def _refuse_running_step(self) -> None:
         for key in self._running:
@@ -321,6 +358,7 @@ _ANSWERS: tuple[tuple[re.Pattern[str], _Answer], ...] = tuple(
         (r"/api/tasks/[^/]+/tool-calls/([^/]+)/finish", Rehearsal._finish_tool),
         (r"/api/tasks/[^/]+/tool-calls/([^/]+)/yield", Rehearsal._yield_tool),
         (r"/api/tasks/[^/]+/wait", Rehearsal._wait),
+        (r"/api/tasks/[^/]+/questions", Rehearsal._question),
         (r"/api/tasks/[^/]+/logs", lambda *_: {"truncated": False}),
         (r"/api/events", Rehearsal._emit),
         (r"/api/approvals", Rehearsal._ask),
@@ -340,11 +378,23 @@ class _Stage(AgentSDK):
     """An SDK whose calls are answered here."""
 
     def __init__(
-        self, answer: Callable[[str, Mapping[str, Any]], Any], gateway: Mapping[str, Any] | None
+        self,
+        answer: Callable[[str, Mapping[str, Any]], Any],
+        gateway: Mapping[str, Any] | None,
+        stream: RehearsedStream,
+        customer: str | None,
     ) -> None:
         super().__init__(_URL, _KEY)
         self._answer = answer
         self._gateway = gateway
+        self._stream = stream
+        self._customer = customer
+
+    def _queue(self, output: Output, item: dict[str, Any]) -> None:
+        self._stream.write(item)
+
+    def customer(self, *, task: Task[Any] | None = None) -> str | None:
+        return self._customer
 
     def gateway(self, task: Task[Any] | None = None) -> Any:
         if self._gateway is None:

@@ -45,14 +45,17 @@ class RehearsedTools:
         call = self._find(body)
         if call.outcome is not None and body.get("replay", True):
             self._replayed.add(call.id)
-            return {**call.outcome, "verdict": "replay"}
+            return {**call.outcome, "verdict": "replay", "call_id": call.id}
         may_have_run = call.yielded and body["effect"] == "once"
         if may_have_run or (body["approval"] and call.decision is None):
             if self._running and not body.get("wait"):
                 return {"verdict": "busy"}
             subject = "step" if may_have_run else "command"
             action = f"{call.tool} {body['arguments']}"
-            call.decision = self._decide({"subject": subject, "key": call.id, "action": action})
+            request = {"subject": subject, "key": call.id, "action": action}
+            if "approver" in body and not may_have_run:
+                request["approver"] = body["approver"]
+            call.decision = self._decide(request)
             call.yielded = False
             if not body.get("wait"):
                 return {"verdict": "waiting", "approval_id": call.id}

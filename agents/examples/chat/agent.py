@@ -1,0 +1,110 @@
+"""A support agent for a chat. It streams its reply, asks questions and refunds orders."""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+from collections.abc import Callable
+from typing import Any
+
+import mock_script
+from openai import OpenAI
+
+from devart import AgentSDK, Task, TaskFailed, TaskFile
+
+MODEL = os.environ.get("DEVART_MODEL") or "mock"
+PROMPT = "You are a shop's support agent. Be brief. Use ask_customer for anything that is missing."
+MAX_CALLS = 10
+
+sdk = AgentSDK.from_env()
+client = OpenAI(**sdk.gateway())
+
+
+@sdk.tool
+def ask_customer(question: str) -> str:
+    """Ask the customer a question, and wait for the answer."""
+    return sdk.ask(question, timeout=3600) or "The customer did not answer."
+
+
+@sdk.tool(approval=True, approver="customer")
+def refund(order: str, reason: str) -> str:
+    """Refund an order. The customer is asked to confirm."""
+    # A real shop checks here that the order belongs to sdk.customer() and can be refunded.
+    print(f"Refunded order {order}", flush=True)  # noqa: T201
+    sdk.write_file("refund.txt", f"Refund of order {order}\nReason: {reason}\n")
+    return f"Order {order} is refunded."
+
+
+def describe(tool: Callable[..., str], *names: str) -> Any:
+    """Return the model's definition of a tool that takes strings."""
+    properties = {name: {"type": "string"} for name in names}
+    parameters = {"type": "object", "properties": properties, "required": names}
+    function = {"name": tool.__name__, "description": tool.__doc__, "parameters": parameters}
+    return {"type": "function", "function": function}
+
+
+TOOLS: dict[str, Callable[..., str]] = {"ask_customer": ask_customer, "refund": refund}
+DEFINITIONS = [describe(ask_customer, "question"), describe(refund, "order", "reason")]
+
+
+def call_model(messages: list[Any], **options: Any) -> list[Any]:
+    """Stream the model's text to the customer, append its message and return its tool calls."""
+    sent = mock_script.direct(messages) if MODEL == "mock" else messages
+    with client.chat.completions.stream(model=MODEL, messages=sent, **options) as events:
+        for event in events:
+            if event.type == "content.delta" and event.delta:
+                sdk.stream(event.delta)
+        reply = events.get_final_completion().choices[0].message
+    fields: Any = {"id": True, "type": True, "function": {"name", "arguments"}}
+    calls = [call.model_dump(include=fields) for call in reply.tool_calls or ()]
+    message = {"role": "assistant", "content": reply.content}
+    messages.append({**message, "tool_calls": calls} if calls else message)
+    return calls
+
+
+def run_tool(call: Any) -> dict[str, str]:
+    """Run one of the model's calls, and return the message with its result."""
+    content = TOOLS[call["function"]["name"]](**json.loads(call["function"]["arguments"]))
+    return {"role": "tool", "tool_call_id": call["id"], "content": content}
+
+
+def attachment(file: TaskFile) -> dict[str, str]:
+    """Return a message with the beginning of a text file."""
+    try:
+        text = sdk.read_file(file).decode("utf-8-sig")[:20_000].replace("\0", "")
+    except UnicodeDecodeError:
+        text = "(content that is not UTF-8 text)"
+    return {"role": "user", "content": f"Summarize my file {file.name}\n{text}"}
+
+
+def handle(task: Task) -> str:
+    """Answer one message. The result is the streamed text, which later turns get as history."""
+    messages: list[Any] = [{"role": "system", "content": PROMPT}]
+    for turn in sdk.history(limit=20):
+        messages.append({"role": "user", "content": turn.message})
+        messages.append({"role": "assistant", "content": turn.result})
+    paragraphs: list[str] = []
+
+    def end_paragraph() -> None:
+        if text := messages[-1]["content"]:
+            paragraphs.append(text)
+            sdk.stream("\n\n")
+
+    for file in sdk.files():
+        messages.append(attachment(file))
+        call_model(messages)
+        end_paragraph()
+    messages.append({"role": "user", "content": task.message})
+    for _ in range(MAX_CALLS):
+        if not (calls := call_model(messages, tools=DEFINITIONS)):
+            return "\n\n".join([*paragraphs, messages[-1]["content"] or ""])
+        end_paragraph()
+        messages += map(run_tool, calls)
+    raise TaskFailed(f"the model did not finish in {MAX_CALLS} calls", retryable=False)
+
+
+if __name__ == "__main__":
+    logging.basicConfig(format="%(asctime)s %(name)s: %(message)s")
+    with sdk:
+        sdk.start_consuming(handle, prefetch=8)

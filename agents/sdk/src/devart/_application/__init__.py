@@ -1,0 +1,1 @@
+"""The client of an application that asks agents for work."""

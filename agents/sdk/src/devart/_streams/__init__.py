@@ -1,0 +1,1 @@
+"""Writing the output streams of tasks."""

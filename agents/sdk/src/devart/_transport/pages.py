@@ -1,0 +1,31 @@
+"""Reading a list page by page."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterator
+from typing import Any, TypeVar
+
+from devart._core import arguments
+from devart._transport.answers import read_answer
+
+_T = TypeVar("_T")
+
+
+def read_pages(
+    fetch: Callable[[dict[str, Any]], Any], read: Callable[[Any], _T], limit: int | None
+) -> list[_T]:
+    """Return up to `limit` items. `fetch` gets the parameters that select the next page."""
+
+    def parse(page: Any) -> tuple[list[_T], Any]:
+        return [read(item) for item in page["items"]], page.get("next_cursor")
+
+    def items() -> Iterator[_T]:
+        found, cursor = read_answer(parse, fetch({}))
+        yield from found
+        while cursor is not None:
+            found, cursor = read_answer(parse, fetch({"cursor": cursor}))
+            yield from found
+
+    most = None if limit is None else arguments.whole("limit", limit, 0)
+    return list(itertools.islice(items(), most))

@@ -1,0 +1,1 @@
+"""What a handler exchanges with a customer: questions, history and files."""

@@ -1,0 +1,144 @@
+"""A handler's calls for one turn of a conversation."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from devart._core import arguments
+from devart._core.json_form import marked
+from devart._core.models import Task
+from devart._steps.durable import Durable, _given_or_in_hand, _wait_key, _whole_seconds
+from devart._transport.pages import read_pages
+from devart._transport.transport import Patience
+from devart._turns.files import Content, Files, TaskFile
+
+
+@dataclass(frozen=True)
+class Turn:
+    """An earlier task of a conversation, with its input, its result and its files."""
+
+    title: str
+    result: Any
+    description: str | None = None
+    payload: Any = None
+    files: tuple[TaskFile, ...] = ()
+    task_id: str = ""
+
+    @property
+    def message(self) -> str:
+        """The description, or else the title."""
+        return self.description or self.title
+
+    @classmethod
+    def from_json(cls, row: Mapping[str, Any]) -> Turn:
+        """Parse a response."""
+        return cls(
+            title=row["title"],
+            result=row["result"],
+            description=row["description"],
+            payload=row["payload"],
+            files=tuple(map(TaskFile.from_json, row["files"])),
+            task_id=row["task_id"],
+        )
+
+
+class Turns(Durable):
+    """Questions, history and files. A part of `Client`."""
+
+    _patience: Patience
+
+    def ask(
+        self,
+        text: str,
+        *,
+        schema: Mapping[str, Any] | None = None,
+        timeout: float = 86_400,
+        task: Task[Any] | None = None,
+    ) -> Any:
+        """Ask the customer a question and return the answer, or None on timeout.
+
+        This is a wait, and raises as `wait_for_event` does. It also works inside a tool.
+
+        Args:
+            text: up to 10,000 characters. With the schema it identifies the question, so it must be
+                the same in every attempt.
+            schema: a JSON Schema for the answer; None for a string.
+            timeout: in seconds.
+            task: None for the running handler's task.
+        """
+        if not (schema is None or isinstance(schema, Mapping)):
+            raise TypeError("schema must be a dict, such as Model.model_json_schema()")
+        task = _given_or_in_hand(task)
+        question = {
+            "text": arguments.text("text", text),
+            "schema": marked(self.json_form(schema, "schema")),
+        }
+        digest = hashlib.sha256(json.dumps(question, sort_keys=True, default=str).encode())
+        question["expires_in_seconds"] = _whole_seconds(timeout)
+        question["step"] = _wait_key(task, f"question {digest.hexdigest()[:16]}")
+        return self._outcome(task, question, "questions").get("answer")
+
+    def history(self, limit: int | None = None, *, task: Task[Any] | None = None) -> list[Turn]:
+        """Return the conversation's earlier DONE turns, oldest first, the same in every attempt.
+
+        Args:
+            limit: how many of the latest turns to return; None for all.
+            task: None for the running handler's task.
+        """
+        task = _given_or_in_hand(task)
+        path, body = f"/api/tasks/{task.id}/history", {"lease_token": task.lease_token}
+        turns = read_pages(lambda at: self._call("POST", path, body | at), Turn.from_json, limit)
+        return turns[::-1]
+
+    def customer(self, *, task: Task[Any] | None = None) -> str | None:
+        """Return the application's id of the task's customer, if it has one."""
+        path = f"/api/tasks/{_given_or_in_hand(task).id}"
+        customer: str | None = self._call("GET", path, None, read=lambda it: it.get("customer"))
+        return customer
+
+    def files(self, *, task: Task[Any] | None = None) -> list[TaskFile]:
+        """Return the task's input files, sorted by name."""
+        return self._file_routes().of(_given_or_in_hand(task).id, "input")
+
+    def read_file(self, file: str | TaskFile, *, task: Task[Any] | None = None) -> bytes:
+        """Download an input file by its name, or a file from `files` or `history`.
+
+        Raises:
+            NotFound: there is no such file.
+        """
+        if not isinstance(file, TaskFile):
+            file = self._file_routes().named(_given_or_in_hand(task).id, "input", file)
+        return self._file_routes().download(file)
+
+    def write_file(
+        self,
+        name: str,
+        content: Content,
+        *,
+        content_type: str | None = None,
+        task: Task[Any] | None = None,
+    ) -> TaskFile:
+        """Store an output file, which the customer can download. It replaces one of the same name.
+
+        Args:
+            name: a relative path such as `reports/may.csv`.
+            content: bytes, text or a `Path` to read, up to 25 MiB.
+            content_type: None guesses it from the name.
+            task: None for the running handler's task.
+
+        Raises:
+            InvalidArgument: the name is invalid, or the task's files are over their limit.
+            LeaseLost: the task's lease was lost.
+        """
+        task = _given_or_in_hand(task)
+        headers = {"X-Lease-Token": task.lease_token}
+        if content_type is not None:
+            headers["Content-Type"] = content_type
+        return self._file_routes().upload(f"/api/tasks/{task.id}/files", name, content, headers)
+
+    def _file_routes(self) -> Files:
+        return Files(self._call, self._patience)
