@@ -6,6 +6,7 @@ mod crashes;
 mod functions;
 mod keys;
 mod money;
+mod over_http;
 mod projects;
 mod rate_limits;
 mod replay;

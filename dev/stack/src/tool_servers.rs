@@ -86,11 +86,11 @@ fn file(layout: &Layout) -> PathBuf {
     layout.run_dir().join("tool-servers.json")
 }
 
-/// The names in `${NAME}` and `${NAME:-default}`.
+/// The names in `${NAME}`, `${env:NAME}` and `${NAME:-default}`.
 fn references(text: &str) -> impl Iterator<Item = &str> {
     text.split("${").skip(1).filter_map(|rest| {
         let (reference, _) = rest.split_once('}')?;
-        reference.split(":-").next()
+        reference.trim_start_matches("env:").split(":-").next()
     })
 }
 
@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn every_form_of_reference_is_found() {
-        let found: Vec<&str> = references("$X ${A}/${B:-http://b} ${open").collect();
-        assert_eq!(found, ["A", "B"]);
+        let found: Vec<&str> = references("$X ${A}/${B:-http://b} ${env:C} ${open").collect();
+        assert_eq!(found, ["A", "B", "C"]);
     }
 }

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
+use super::http;
 use super::server::Server;
 use super::session::Session;
 use super::store::{CallState, Reply, Verdict};
@@ -111,12 +112,7 @@ impl Call {
         request: CallToolRequestParams,
     ) -> Reply {
         let flight = self.gateway.in_flight.add(call_id);
-        let sent = flight
-            .unwanted
-            .run_until_cancelled(self.send(session, request));
-        let (outcome, reply) = sent
-            .await
-            .unwrap_or_else(|| self.unknown("the task was stopped"));
+        let (outcome, reply) = self.send(session, request, &flight.unwanted).await;
         for _ in 0..FINISH_ATTEMPTS {
             let abandoned = self.abandoned.is_cancelled();
             match self
@@ -139,20 +135,32 @@ impl Call {
         &self,
         session: &Session,
         request: CallToolRequestParams,
+        unwanted: &CancellationToken,
     ) -> (&'static str, Reply) {
         let (server, seconds) = (&self.server, self.server.timeout.as_secs());
-        match tokio::time::timeout(server.timeout, session.client.peer().call_tool(request)).await {
-            Ok(Ok(result)) => self.received(&result),
-            Ok(Err(ServiceError::McpError(error))) => (
+        let stop = async {
+            match tokio::time::timeout(server.timeout, unwanted.cancelled()).await {
+                Ok(()) => "the task was stopped".to_owned(),
+                Err(_) => format!("it did not respond within {seconds} s"),
+            }
+        };
+        match session.call(request, stop).await {
+            Ok(result) => self.received(&result),
+            Err(ServiceError::McpError(error)) if http::is_interruption(&error) => {
+                self.unknown("its session ended during the call")
+            }
+            Err(ServiceError::McpError(error)) => (
                 "failed",
                 Reply::error(server.config.secrets.redact(&error.message)),
             ),
-            Ok(Err(ServiceError::TransportClosed)) => {
+            Err(ServiceError::TransportClosed) => {
                 self.unknown("it exited or closed the connection")
             }
-            Ok(Err(ServiceError::ResponseTooLarge { .. })) => too_large(),
-            Ok(Err(error)) => self.unknown(&server.explain(&error.into())),
-            Err(_) => self.unknown(&format!("it did not respond within {seconds} s")),
+            Err(ServiceError::ResponseTooLarge { .. }) => too_large(),
+            Err(ServiceError::Cancelled { reason: Some(it) }) => {
+                self.unknown(&server.config.secrets.redact(&it))
+            }
+            Err(error) => self.unknown(&server.explain(&error.into())),
         }
     }
 

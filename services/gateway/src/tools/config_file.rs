@@ -6,7 +6,19 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::jsonc;
 use super::secrets::Secrets;
+
+/// Where clients keep their servers.
+const LISTS: [&str; 3] = ["/mcpServers", "/servers", "/mcp/servers"];
+
+/// Members of other clients that an operator may rely on, and their replacements.
+const UNSUPPORTED: [(&str, &str); 4] = [
+    ("envFile", "env"),
+    ("disabledTools", "`devart tool deny`"),
+    ("excludeTools", "`devart tool deny`"),
+    ("includeTools", "`devart tool deny`"),
+];
 
 /// One server. Members that only other programs know are ignored.
 #[derive(Default, Deserialize)]
@@ -38,34 +50,82 @@ pub fn read(path: &str) -> Result<BTreeMap<String, ServerConfig>> {
 type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 fn parse(bytes: &[u8], variables: Variables) -> Result<BTreeMap<String, ServerConfig>> {
-    let text = str::from_utf8(bytes).ok().filter(|it| !it.contains('\0'));
-    let text = text.context("The file is not UTF-8. Save it as UTF-8.")?;
-    let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .context("The file is not valid JSON. Comments and trailing commas are not allowed.")?;
-    let entries = file.get("mcpServers").or(file.get("servers"));
-    let entries = entries.and_then(Value::as_object);
+    let file = jsonc::parse(bytes)?;
+    let entries = LISTS.iter().find_map(|it| file.pointer(it)?.as_object());
+    let entries = entries.context("The file has no object named mcpServers.")?;
     let mut servers = BTreeMap::new();
-    for (name, entry) in entries.context("The file has no object named mcpServers.")? {
-        if entry["disabled"] == true {
+    for (written, entry) in entries {
+        if entry["disabled"] == true || entry["enabled"] == false {
             continue;
         }
-        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_.-".contains(it);
-        ensure!(
-            (1..=64).contains(&name.len()) && name.chars().all(is_allowed),
-            "The server name {name:?} must be 1 to 64 letters, digits, dots, hyphens or underscores."
-        );
+        let name = served_name(written);
+        let is_shared = entries
+            .keys()
+            .any(|it| it != written && served_name(it) == name);
+        if !(1..=64).contains(&name.len()) || (name != *written && is_shared) {
+            tracing::error!(
+                "skipping the server {written:?} of GATEWAY_MCP_CONFIG: give it a unique name of 1 \
+                 to 64 letters, digits, dots, hyphens or underscores"
+            );
+            continue;
+        }
+        for (member, instead) in UNSUPPORTED {
+            if entry.get(member).is_some() {
+                tracing::warn!(
+                    server = name,
+                    "ignoring {member} in GATEWAY_MCP_CONFIG: use {instead}"
+                );
+            }
+        }
         let server = ServerConfig::of(entry, variables).unwrap_or_else(|error| ServerConfig {
             problem: Some(format!("its entry in GATEWAY_MCP_CONFIG {error}")),
             ..ServerConfig::default()
         });
-        servers.insert(name.clone(), server);
+        servers.insert(name, server);
     }
     Ok(servers)
 }
 
+/// The name in URLs and rules, where a slash separates the server from the tool.
+fn served_name(written: &str) -> String {
+    written.replace(
+        |it: char| !it.is_ascii_alphanumeric() && !"_.-".contains(it),
+        "-",
+    )
+}
+
+/// Rewrites the forms that other clients accept: other names for `url`, and booleans as text.
+fn normalized(mut entry: Value) -> Value {
+    let url = ["url", "serverUrl", "httpUrl"]
+        .iter()
+        .find_map(|it| entry.get(it));
+    if let Some(url) = url.cloned() {
+        entry["url"] = url;
+    }
+    for member in ["args", "env", "headers"] {
+        let values: Vec<&mut Value> = match entry.get_mut(member) {
+            Some(Value::Array(items)) => items.iter_mut().collect(),
+            Some(Value::Object(members)) => members.values_mut().collect(),
+            _ => continue,
+        };
+        for value in values.into_iter().filter(|it| it.is_boolean()) {
+            *value = value.to_string().into();
+        }
+    }
+    entry
+}
+
 impl ServerConfig {
     fn of(entry: &Value, variables: Variables) -> Result<Self> {
-        let mut server = Self::deserialize(entry).map_err(|_| {
+        for (switch, on) in [("enabled", "true"), ("disabled", "false")] {
+            ensure!(
+                entry
+                    .get(switch)
+                    .is_none_or(|it| it.is_boolean() || it == on),
+                "must set {switch} to true or false, without quotes"
+            );
+        }
+        let mut server = Self::deserialize(normalized(entry.clone())).map_err(|_| {
             anyhow!(
                 "has a value of the wrong type: args is a list of strings, env and headers map \
                  names to strings, and untrusted and replay are true or false"
@@ -100,17 +160,24 @@ impl ServerConfig {
     }
 }
 
-/// Replaces `${NAME}` and `${NAME:-default}`. The values of variables count as credentials.
+/// Replaces `${NAME}`, `${env:NAME}` and `${NAME:-default}`. Their values count as credentials.
 fn expand(mut text: &str, variables: Variables, secrets: &mut Secrets) -> Result<String> {
     let mut expanded = String::new();
     while let Some((before, rest)) = text.split_once("${")
         && let Some((reference, after)) = rest.split_once('}')
     {
         let (name, default) = reference.split_once(":-").unzip();
-        let name = name.unwrap_or(reference);
+        let name = match name.unwrap_or(reference) {
+            "userHome" => "HOME",
+            name => name.strip_prefix("env:").unwrap_or(name),
+        };
         let value = variables(name).filter(|it| !it.is_empty());
         secrets.add(value.as_deref().unwrap_or_default());
         let Some(value) = value.as_deref().or(default) else {
+            ensure!(
+                !name.contains(':') && !name.starts_with("workspace"),
+                "refers to ${{{name}}}, which only an editor knows: use an environment variable"
+            );
             bail!("refers to the variable {name}, which is not set");
         };
         expanded.extend([before, value]);
@@ -163,14 +230,54 @@ mod tests {
     }
 
     #[test]
+    fn a_file_is_read_as_editors_save_it() -> Result<()> {
+        let file = r#"// Bäckerei
+        {"servers": {
+            "team/x": {"command": "x", "args": [3.10, "${env:SET}", "${env:UNSET:-a//b}",],
+                       "env": {"PORT": 8080, "DEBUG": true, "GONE": null}, "headers": null},
+            "a b": {"command": "x"}, "a-b": {"serverUrl": "https://a.invalid"}, /* taken */
+            "": {"command": "x"},
+            "off": {"command": "x", "enabled": false},
+            "quoted": {"command": "x", "enabled": "false"},
+            "asks": {"command": "${input:key}"},
+            "text": "x",
+        },}"#;
+        let marked = format!("\u{feff}{file}");
+        let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [Vec::from(file), file.replace('\n', "\r").into(), utf16] {
+            let servers = servers(&bytes)?;
+            assert_eq!(
+                Vec::from_iter(servers.keys()),
+                ["a-b", "asks", "quoted", "team-x", "text"]
+            );
+            assert_eq!(servers["team-x"].args, ["3.10", "from-a-variable", "a//b"]);
+            assert_eq!(
+                Vec::from_iter(servers["team-x"].env.values()),
+                ["true", "8080"]
+            );
+            assert_eq!(servers["a-b"].url.as_deref(), Some("https://a.invalid"));
+            for (name, cause) in [("asks", "editor"), ("quoted", "quotes"), ("text", "type")] {
+                assert!(
+                    servers[name]
+                        .problem
+                        .as_ref()
+                        .is_some_and(|it| it.contains(cause))
+                );
+            }
+        }
+        Ok(())
+    }
+
+    #[test]
     fn an_unreadable_file_names_the_cause() {
         let utf16: Vec<u8> = FILE.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (bytes, cause) in [
             (&utf16[..], "UTF-8"),
-            (b"{} // x", "Comments"),
+            (b"{\n\"a\": ]}", "line 2"),
+            (b"{} // x", "mcpServers"),
             (b"{}", "mcpServers"),
         ] {
-            assert!(servers(bytes).is_err_and(|it| it.to_string().contains(cause)));
+            assert!(servers(bytes).is_err_and(|it| format!("{it:#}").contains(cause)));
         }
     }
 }

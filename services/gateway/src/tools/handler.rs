@@ -29,8 +29,9 @@ impl Handler {
 impl ServerHandler for Handler {
     fn get_info(&self) -> ServerConfig {
         let info = Implementation::new(&self.call.server.name, env!("CARGO_PKG_VERSION"));
-        ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
-            .with_server_info(info)
+        let mut config = ServerConfig::new(ServerCapabilities::builder().enable_tools().build());
+        config.instructions = self.call.server.instructions();
+        config.with_server_info(info)
     }
 
     async fn list_tools(

@@ -10,6 +10,8 @@ mod call;
 mod cancellations;
 mod config_file;
 mod handler;
+mod http;
+mod jsonc;
 mod routes;
 mod secrets;
 mod server;

@@ -119,6 +119,10 @@ impl Proxy {
             Some(server) if envelope.method == "tools/call" => server,
             _ => self.server_for(&caller, name).await?,
         };
+        if matches!(&*envelope.method, "initialize" | "server/discover") {
+            // For its instructions. If the server is down, listing its tools reports that.
+            let _ = server.tools().await;
+        }
         let registration = self.cancellations.register(key(&envelope.id));
         let query = request.uri().query().unwrap_or_default();
         let call = Call {

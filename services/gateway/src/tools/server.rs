@@ -11,11 +11,11 @@ use rmcp::service::{ClientInitializeError, ServiceError};
 use tokio::sync::OnceCell;
 
 use super::config_file::ServerConfig;
+use super::http::{self, Http};
 use super::session::Session;
 use super::store::Store;
 use crate::config::Config;
 use crate::credential::Credential;
-use crate::providers;
 
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(10);
@@ -27,7 +27,7 @@ pub struct Server {
     /// For connecting, and for each call.
     pub timeout: Duration,
     max_sessions: usize,
-    http: Option<reqwest::Client>,
+    http: Option<Http>,
     state: Mutex<State>,
     /// Held while the tools are listed for the first time.
     discovery: tokio::sync::Mutex<()>,
@@ -37,6 +37,7 @@ pub struct Server {
 struct State {
     /// As the latest session listed them.
     tools: Option<Arc<[Tool]>>,
+    instructions: Option<String>,
     slots: HashMap<[u8; 32], Slot>,
 }
 
@@ -55,7 +56,7 @@ impl Slot {
 
 impl Server {
     pub fn new(name: String, mut config: ServerConfig, store: Store, gateway: &Config) -> Self {
-        let client = |url: &str| providers::client(&url.parse().ok()?, gateway).ok();
+        let client = |url: &str| Http::new(url, gateway).ok();
         let http = config.url.as_deref().and_then(client);
         if config.url.is_some() && http.is_none() {
             config.problem = Some("its url in GATEWAY_MCP_CONFIG is not valid".to_owned());
@@ -79,6 +80,11 @@ impl Server {
             self.connect().await?;
         }
         Ok(self.state().tools.clone().unwrap_or_default())
+    }
+
+    /// The server's advice to models, known once its tools are.
+    pub fn instructions(&self) -> Option<String> {
+        self.state().instructions.clone()
     }
 
     /// The caller's session, if it has one that is still open.
@@ -125,7 +131,11 @@ impl Server {
     pub fn explain(&self, error: &anyhow::Error) -> String {
         let transport = match (error.downcast_ref(), error.downcast_ref()) {
             (Some(ClientInitializeError::TransportError { error, .. }), _)
-            | (_, Some(ServiceError::TransportSend(error))) => anyhow::Chain::new(error).last(),
+            | (_, Some(ServiceError::TransportSend(error))) => match error.error.downcast_ref() {
+                // This variant does not report its source.
+                Some(http::Error::Client(error)) => anyhow::Chain::new(error).last(),
+                _ => anyhow::Chain::new(error).last(),
+            },
             _ => None,
         };
         let mut text = transport.unwrap_or(error.root_cause()).to_string();
@@ -176,6 +186,11 @@ impl Server {
             tracing::warn!(server = name, %error, "cannot record a server's tools: {error}");
             return Err("devart's database is unavailable".to_owned());
         }
+        let instructions = session
+            .client
+            .peer_info()
+            .and_then(|it| it.instructions.clone());
+        self.state().instructions = instructions.map(|it| self.config.secrets.redact(&it));
         self.state().tools = Some(tools.into());
         Ok(Arc::new(session))
     }

@@ -3,13 +3,19 @@
 use std::collections::HashMap;
 use std::process::Stdio;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rmcp::RoleClient;
-use rmcp::model::{ClientConfig, Implementation, ProtocolVersion};
-use rmcp::service::{ClientLifecycleMode, ClientServiceExt, RunningService};
+use rmcp::model::{
+    CallToolRequest, CallToolRequestParams, CallToolResult, CancelledNotificationParam,
+    ClientConfig, ClientRequest, Implementation, ProtocolVersion, ServerResult,
+};
+use rmcp::service::{
+    ClientLifecycleMode, ClientServiceExt, PeerRequestOptions, RunningService, ServiceError,
+};
 use rmcp::transport::StreamableHttpClientTransport;
 use rmcp::transport::async_rw::AsyncRwTransport;
 use rmcp::transport::streamable_http_client::StreamableHttpClientTransportConfig;
@@ -17,12 +23,13 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, ChildStderr, Command};
 
 use super::config_file::ServerConfig;
+use super::http::{Http, LARGEST_MESSAGE};
 
 /// The only variables of the gateway that a child process inherits. `npx` and `uvx` need them.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TMPDIR"];
 
-/// A longer message is not read. Above the largest result, which gets an error of its own.
-const LARGEST_MESSAGE: usize = 32 * 1024 * 1024;
+/// How long a server may take to accept a cancellation.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
 const LONGEST_LOG_LINE: u64 = 64 * 1024;
 
@@ -34,11 +41,7 @@ pub struct Session {
 
 impl Session {
     /// Tries the older handshake first, because some older servers exit on an unknown request.
-    pub async fn open(
-        name: &str,
-        config: &Arc<ServerConfig>,
-        http: Option<&reqwest::Client>,
-    ) -> Result<Self> {
+    pub async fn open(name: &str, config: &Arc<ServerConfig>, http: Option<&Http>) -> Result<Self> {
         if let Some(problem) = &config.problem {
             bail!("{problem}");
         }
@@ -53,10 +56,35 @@ impl Session {
         }
     }
 
+    /// Calls a tool. If `stop` gives a reason first, the server is told to cancel the call. Dropping
+    /// the request would tell it too, but not before the session is closed.
+    pub async fn call(
+        &self,
+        params: CallToolRequestParams,
+        stop: impl Future<Output = String>,
+    ) -> Result<CallToolResult, ServiceError> {
+        let request = ClientRequest::CallToolRequest(CallToolRequest::new(params));
+        let options = PeerRequestOptions::no_options();
+        let sent = self
+            .client
+            .send_cancellable_request(request, options)
+            .await?;
+        let id = Some(sent.id.clone());
+        let mut response = std::pin::pin!(sent.await_response());
+        let reason = tokio::select! {
+            biased;
+            result = &mut response => return tool_result(result?),
+            reason = stop => Some(reason),
+        };
+        let notice = CancelledNotificationParam::new(id, reason.clone());
+        let _ = tokio::time::timeout(CANCEL_TIMEOUT, self.client.notify_cancelled(notice)).await;
+        Err(ServiceError::Cancelled { reason })
+    }
+
     async fn open_with(
         name: &str,
         config: &Arc<ServerConfig>,
-        http: Option<&reqwest::Client>,
+        http: Option<&Http>,
         lifecycle: ClientLifecycleMode,
     ) -> Result<Self> {
         let mut info = ClientConfig::default();
@@ -83,6 +111,22 @@ impl Session {
     }
 }
 
+/// A result without content is parsed as another kind.
+fn tool_result(result: ServerResult) -> Result<CallToolResult, ServiceError> {
+    match result {
+        ServerResult::CallToolResult(result) => Ok(result),
+        ServerResult::EmptyResult(_) | ServerResult::TaskAckResult(_) => {
+            Ok(CallToolResult::default())
+        }
+        ServerResult::CustomResult(it)
+            if it.0.as_object().is_some_and(|it| it.keys().eq(["_meta"])) =>
+        {
+            Ok(CallToolResult::default())
+        }
+        _ => Err(ServiceError::UnexpectedResponse),
+    }
+}
+
 fn over_http(config: &ServerConfig) -> Result<StreamableHttpClientTransportConfig> {
     let mut headers = HashMap::new();
     for (name, value) in &config.headers {
@@ -90,10 +134,7 @@ fn over_http(config: &ServerConfig) -> Result<StreamableHttpClientTransportConfi
         headers.extend([header.with_context(|| format!("its header {name} is not valid"))?]);
     }
     let url = config.url.as_deref().unwrap_or_default();
-    Ok(StreamableHttpClientTransportConfig::with_uri(url)
-        .custom_headers(headers)
-        .max_sse_event_size(LARGEST_MESSAGE)
-        .max_json_response_size(LARGEST_MESSAGE))
+    Ok(StreamableHttpClientTransportConfig::with_uri(url).custom_headers(headers))
 }
 
 /// A child and its descendants, since launchers such as `npx` start the server as a child.
