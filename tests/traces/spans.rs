@@ -143,3 +143,70 @@ async fn a_manual_retry_continues_the_trace_and_repeats_no_span() -> Result<()> 
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn backends_get_their_settings_the_names_that_they_price_and_no_images() -> Result<()> {
+    let (world, collector) = (World::start().await?, Collector::start().await?);
+    world
+        .db
+        .set("outbox_topics", json!(["notify.trace"]))
+        .await?;
+    let variables = [
+        ("OTEL_EXPORTER_OTLP_ENDPOINT", &*collector.url),
+        ("OTEL_EXPORTER_OTLP_HEADERS", "authorization=other"),
+        (
+            "OTEL_EXPORTER_OTLP_TRACES_HEADERS",
+            "authorization=Basic dGVzdA==",
+        ),
+        ("OTEL_RESOURCE_ATTRIBUTES", "service.name=shop, team=a%2Cb,"),
+        ("OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT", "true"),
+    ];
+    let _exporter = notify::start(&world.db.bridge_url("notify"), &variables).await?;
+    add_model(
+        &world.db.owner,
+        "smart",
+        json!({"upstream": "real-1", "cache_write_price": 2}),
+    )
+    .await?;
+    let client = world
+        .gateway
+        .http
+        .with_token(&world.db.agent(&[]).await?.key);
+    let image = json!({"type": "image", "source": {"type": "base64", "data": "iVBORw0KGgoAAAA="}});
+    let content = json!([
+        {"type": "tool_result", "tool_use_id": "a", "content": [image]},
+        {"type": "text", "text": "mock:cache-write=2"},
+    ]);
+    let messages = json!([{"role": "user", "content": content}]);
+    let body = json!({"model": "smart", "messages": messages, "max_tokens": 100});
+    client.post("/v1/messages", body).await?.expect(200);
+    let echo = format!(" data:audio/wav;base64,{} après", "Ab+/".repeat(30_000));
+    call(&client, "mail/look_up", json!({"echo": echo})).await?;
+    until(
+        &world.db,
+        "select outcome = 'succeeded' from devart.model_calls",
+    )
+    .await;
+    all_exported(&world.db).await;
+    let spans = collector.spans().await?;
+
+    for (name, value) in [
+        ("service.name", json!("shop")),
+        ("team", json!("a,b")),
+        ("devart.model", json!("smart")),
+        ("gen_ai.request.model", json!("real-1")),
+        ("gen_ai.usage.cache_creation.input_tokens", json!(2)),
+        ("gen_ai.usage.cache_write.input_tokens", Value::Null),
+    ] {
+        assert_eq!(spans[0][name], value, "{name}");
+    }
+    let input = spans[0]["gen_ai.input.messages"].to_string();
+    assert!(
+        input.contains("[binary]") && !input.contains("iVBOR"),
+        "{input}"
+    );
+    for name in ["gen_ai.tool.call.arguments", "gen_ai.tool.call.result"] {
+        assert!(spans[1][name].to_string().contains("base64,[binary] après"));
+    }
+    Ok(())
+}

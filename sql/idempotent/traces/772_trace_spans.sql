@@ -7,7 +7,8 @@ set search_path = pg_catalog, pg_temp as $$
     select substr(sha256(convert_to(p_key, 'UTF8')), 1, 8)
 $$;
 
--- The conventions count cached tokens as input tokens, which the ledger does not.
+-- The conventions count cached tokens as input tokens, which the ledger does not. Their newer name
+-- for cache_creation is cache_write, which some versions of Langfuse add to the input again.
 create or replace function devart_private.usage_attributes(p_call devart.model_calls)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -16,7 +17,7 @@ set search_path = pg_catalog, pg_temp as $$
             'input_token', 'cached_input_token', 'cache_write_token', 'cache_write_1h_token')),
         'gen_ai.usage.output_tokens', p_call.usage -> 'output_token',
         'gen_ai.usage.cache_read.input_tokens', p_call.usage -> 'cached_input_token',
-        'gen_ai.usage.cache_write.input_tokens', sum(u.value::numeric) filter (
+        'gen_ai.usage.cache_creation.input_tokens', sum(u.value::numeric) filter (
             where u.key in ('cache_write_token', 'cache_write_1h_token')),
         'gen_ai.usage.reasoning.output_tokens', p_call.reasoning_tokens,
         'gen_ai.usage.cost', p_call.cost_usd + 0.0, 'devart.usage.estimated', p_call.estimated)
@@ -33,10 +34,9 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object(
             'gen_ai.operation.name', o.operation,
             'gen_ai.provider.name', coalesce(p_call.provider, m.provider, 'unknown'),
-            'gen_ai.request.model', p_call.model_asked,
-            'gen_ai.response.model',
-                case when strpos(m.upstream, '*') > 0 then p_call.model_asked
-                    else coalesce(d.upstream, m.upstream) end,
+            -- Backends look up prices by the requested model, so it is the provider's name.
+            'gen_ai.request.model', coalesce(u.model, p_call.model_asked),
+            'gen_ai.response.model', u.model, 'devart.model', p_call.model_asked,
             'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
             'devart.call.id', p_call.id, 'devart.key.id', p_call.key_id,
             'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
@@ -46,6 +46,9 @@ set search_path = pg_catalog, pg_temp as $$
         as o (operation)
     left join devart.models m on m.id = p_call.service_id
     left join devart.model_deployments d on d.id = p_call.deployment_id
+    cross join lateral (
+        select case when strpos(m.upstream, '*') > 0 then p_call.model_asked
+            else coalesce(d.upstream, m.upstream) end) as u (model)
 $$;
 
 -- The stored bodies of a model call. devart.model_call_bodies shows them only to members.
@@ -75,10 +78,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object(
             'gen_ai.operation.name', 'execute_tool',
             'gen_ai.tool.name', devart_private.tool_name(p_call), 'gen_ai.tool.call.id', p_call.id,
-            'gen_ai.tool.call.arguments',
-                case when p_with_content then left(p_call.arguments, 100000) end,
-            'gen_ai.tool.call.result',
-                case when p_with_content then left(p_call.result, 100000) end,
+            'gen_ai.tool.call.arguments', case when p_with_content then p_call.arguments end,
+            'gen_ai.tool.call.result', case when p_with_content then p_call.result end,
             'gen_ai.usage.cost', case when p_call.replay_of is null then p_call.cost_usd + 0.0 end,
             'user.id', p_call.user_id, 'devart.outcome', p_call.outcome,
             'devart.approval.id', p_call.approval_id, 'devart.key.id', p_call.key_id,

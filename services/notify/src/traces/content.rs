@@ -3,6 +3,8 @@
 
 use serde_json::{Value, json};
 
+use super::binary;
+
 /// In characters.
 const LONGEST_TEXT: usize = 50_000;
 
@@ -94,7 +96,7 @@ fn text(value: &Value) -> String {
     let text = value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned);
-    text.chars().take(LONGEST_TEXT).collect()
+    binary::omit(&text, LONGEST_TEXT)
 }
 
 /// The first of these members that is not null.

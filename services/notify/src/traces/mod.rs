@@ -2,10 +2,13 @@
 //! (sql/idempotent/traces), and this module encodes and sends them.
 
 mod backend;
+mod binary;
 mod content;
 mod otlp;
 mod settings;
 mod span;
+
+use std::collections::BTreeMap;
 
 use devart_kit::db::OneTrip;
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
@@ -38,7 +41,7 @@ pub async fn run(config: &Config, sidecar: &Sidecar) -> anyhow::Result<()> {
         backend: Backend::start(url, settings.headers()?, sidecar.shutdown.clone())?,
         pool: sidecar.database.pool.clone(),
         connections: Semaphore::new(CONNECTIONS),
-        service_name: settings.service_name().to_owned(),
+        resource: settings.resource(),
         captures_content: settings.captures_content()?,
     };
     sidecar.deliver(exporter).await
@@ -48,7 +51,7 @@ struct Exporter {
     backend: Backend,
     pool: PgPool,
     connections: Semaphore,
-    service_name: String,
+    resource: BTreeMap<String, String>,
     captures_content: bool,
 }
 
@@ -73,7 +76,7 @@ impl OutboxHandler for Exporter {
             return Ok(());
         }
         self.backend
-            .export(otlp::encode(&self.service_name, spans))
+            .export(otlp::encode(&self.resource, spans))
             .await
     }
 }

@@ -1,6 +1,8 @@
 //! The fields of OTLP's stable trace messages that devart uses. The crate `opentelemetry-proto`
 //! would bring in the whole SDK; the tests decode with the official definitions instead.
 
+use std::collections::BTreeMap;
+
 use prost::Message;
 use serde_json::Value;
 
@@ -9,11 +11,11 @@ pub const KIND_CLIENT: i32 = 3;
 pub const STATUS_ERROR: i32 = 2;
 
 /// Encodes a request. The concatenation of several is a valid request too.
-pub fn encode(service_name: &str, spans: Vec<Span>) -> Vec<u8> {
-    let attributes = vec![KeyValue::new(
-        "service.name".to_owned(),
-        service_name.into(),
-    )];
+pub fn encode(resource: &BTreeMap<String, String>, spans: Vec<Span>) -> Vec<u8> {
+    let attributes = resource
+        .iter()
+        .map(|(name, value)| KeyValue::new(name.clone(), value.as_str().into()))
+        .collect();
     let scope = Some(InstrumentationScope {
         name: "devart".to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),

@@ -1,10 +1,14 @@
 //! OpenTelemetry's standard variables. An empty one counts as unset.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context, Result, bail};
 use percent_encoding::percent_decode_str;
 use reqwest::Url;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use secrecy::{ExposeSecret, SecretString};
+
+const SERVICE_NAME: &str = "service.name";
 
 /// The settings of the trace exporter.
 #[derive(Debug, Clone, clap::Args)]
@@ -24,6 +28,18 @@ pub struct TraceArgs {
     /// Headers for the backend, as NAME=VALUE pairs separated by commas.
     #[arg(long, env = "OTEL_EXPORTER_OTLP_HEADERS", hide_env_values = true)]
     otlp_headers: Option<SecretString>,
+
+    /// Headers for traces. They replace OTEL_EXPORTER_OTLP_HEADERS.
+    #[arg(
+        long,
+        env = "OTEL_EXPORTER_OTLP_TRACES_HEADERS",
+        hide_env_values = true
+    )]
+    otlp_traces_headers: Option<SecretString>,
+
+    /// Attributes of every trace, as NAME=VALUE pairs separated by commas.
+    #[arg(long, env = "OTEL_RESOURCE_ATTRIBUTES")]
+    otlp_resource_attributes: Option<String>,
 
     /// The service name in traces, if it is not devart.
     #[arg(long, env = "OTEL_SERVICE_NAME")]
@@ -54,17 +70,30 @@ impl TraceArgs {
     }
 
     pub(super) fn headers(&self) -> Result<HeaderMap> {
-        let list = self
-            .otlp_headers
-            .as_ref()
-            .map_or("", |it| it.expose_secret());
-        let pairs = list.split(',').filter(|pair| !pair.trim().is_empty());
-        let headers: Option<HeaderMap> = pairs.map(header).collect();
-        headers.context("OTEL_EXPORTER_OTLP_HEADERS must be NAME=VALUE pairs separated by commas")
+        let [traces, all] = [&self.otlp_traces_headers, &self.otlp_headers]
+            .map(|list| list.as_ref().map_or("", |it| it.expose_secret().trim()));
+        let (variable, list) = match traces {
+            "" => ("OTEL_EXPORTER_OTLP_HEADERS", all),
+            _ => ("OTEL_EXPORTER_OTLP_TRACES_HEADERS", traces),
+        };
+        let headers: Option<HeaderMap> = pairs(list).map(header).collect();
+        headers.with_context(|| format!("{variable} must be NAME=VALUE pairs separated by commas"))
     }
 
-    pub(super) fn service_name(&self) -> &str {
-        given(&self.otlp_service_name).unwrap_or("devart")
+    /// The attributes of the resource. A malformed list is not worth stopping webhooks for.
+    pub(super) fn resource(&self) -> BTreeMap<String, String> {
+        let list = given(&self.otlp_resource_attributes).unwrap_or_default();
+        let mut resource = BTreeMap::from([(SERVICE_NAME.to_owned(), "devart".to_owned())]);
+        match pairs(list).map(attribute).collect::<Option<Vec<_>>>() {
+            Some(attributes) => resource.extend(attributes),
+            None => tracing::error!(
+                "ignoring OTEL_RESOURCE_ATTRIBUTES: it must be NAME=VALUE pairs separated by commas"
+            ),
+        }
+        if let Some(name) = given(&self.otlp_service_name) {
+            resource.insert(SERVICE_NAME.to_owned(), name.to_owned());
+        }
+        resource
     }
 
     pub(super) fn captures_content(&self) -> Result<bool> {
@@ -79,6 +108,23 @@ impl TraceArgs {
 
 fn given(value: &Option<String>) -> Option<&str> {
     value.as_deref().map(str::trim).filter(|it| !it.is_empty())
+}
+
+fn pairs(list: &str) -> impl Iterator<Item = &str> {
+    list.split(',').filter(|pair| !pair.trim().is_empty())
+}
+
+fn attribute(pair: &str) -> Option<(String, String)> {
+    let decode = |text: &str| {
+        Some(
+            percent_decode_str(text.trim())
+                .decode_utf8()
+                .ok()?
+                .into_owned(),
+        )
+    };
+    let (name, value) = pair.split_once('=')?;
+    decode(name).filter(|it| !it.is_empty()).zip(decode(value))
 }
 
 fn header(pair: &str) -> Option<(HeaderName, HeaderValue)> {

@@ -5,8 +5,11 @@ use sqlx::types::Json;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::content;
 use super::otlp::{KeyValue, STATUS_ERROR, Span, Status};
+use super::{binary, content};
+
+/// In characters.
+const LONGEST_TOOL_TEXT: usize = 100_000;
 
 #[derive(sqlx::FromRow)]
 pub struct StoredSpan {
@@ -25,6 +28,11 @@ pub struct StoredSpan {
 impl StoredSpan {
     pub fn into_otlp(self, kind: i32) -> Span {
         let mut attributes = self.attributes.0;
+        for name in ["gen_ai.tool.call.arguments", "gen_ai.tool.call.result"] {
+            if let Some(Value::String(text)) = attributes.get_mut(name) {
+                *text = binary::omit(text, LONGEST_TOOL_TEXT);
+            }
+        }
         if let Some(messages) = self.request.as_deref().and_then(content::input) {
             attributes.insert("gen_ai.input.messages".to_owned(), messages);
         }
