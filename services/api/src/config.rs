@@ -258,7 +258,16 @@ pub struct IssuerArgs {
     #[arg(long, env = "API_OIDC_SCOPES", default_value = "email,profile")]
     pub oidc_scopes: String,
 
-    /// The claim that lists a user's groups.
+    /// Audiences that an ID token may have in addition to the client ID, comma-separated.
+    #[arg(long, env = "API_OIDC_EXTRA_AUDIENCES", default_value = "")]
+    pub oidc_extra_audiences: String,
+
+    /// The claim with a user's email address. Providers verify only the claim email, so another one
+    /// needs API_OIDC_TRUST_EMAIL.
+    #[arg(long, env = "API_OIDC_EMAIL_CLAIM", default_value = "email")]
+    pub oidc_email_claim: String,
+
+    /// The claim that lists a user's groups, or a path such as realm_access.roles.
     #[arg(long, env = "API_OIDC_GROUPS_CLAIM", default_value = "groups")]
     pub oidc_groups_claim: String,
 

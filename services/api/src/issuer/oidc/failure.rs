@@ -31,7 +31,9 @@ pub fn exchange<T: ErrorResponse + 'static>(error: RequestTokenError<io::Error, 
 pub fn verification(error: ClaimsVerificationError) -> ApiError {
     let problem = match &error {
         ClaimsVerificationError::InvalidNonce(_) => "has the wrong nonce",
-        ClaimsVerificationError::InvalidAudience(_) => "has the wrong audience",
+        ClaimsVerificationError::InvalidAudience(_) => {
+            "has the wrong audience, or one that API_OIDC_EXTRA_AUDIENCES does not list"
+        }
         ClaimsVerificationError::InvalidIssuer(_) => "has the wrong issuer",
         ClaimsVerificationError::SignatureVerification(_) => "has an invalid signature",
         ClaimsVerificationError::Expired(_) => "has expired",

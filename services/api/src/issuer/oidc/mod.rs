@@ -9,16 +9,17 @@ use std::collections::HashMap;
 use anyhow::{Context, ensure};
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use devart_kit::config::comma_separated;
 use devart_kit::secret::Secret;
 use devart_kit::strong_secret::require_token;
 use openidconnect::core::{
     CoreAuthenticationFlow, CoreClient, CoreGenderClaim, CoreProviderMetadata, CoreTokenResponse,
 };
 use openidconnect::{
-    AccessToken, AdditionalClaims, AuthorizationCode, ClientId, ClientSecret, CsrfToken,
-    EndpointMaybeSet, EndpointNotSet, EndpointSet, IssuerUrl, Nonce, OAuth2TokenResponse,
-    PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope, SubjectIdentifier, TokenResponse,
-    UserInfoClaims,
+    AccessToken, AdditionalClaims, AuthorizationCode, ClaimsVerificationError, ClientId,
+    ClientSecret, CsrfToken, EndpointMaybeSet, EndpointNotSet, EndpointSet, IssuerUrl, Nonce,
+    OAuth2TokenResponse, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope,
+    SubjectIdentifier, TokenResponse, UserInfoClaims,
 };
 use secrecy::ExposeSecret;
 use serde::{Deserialize, Serialize};
@@ -54,6 +55,7 @@ pub struct Oidc {
     client_secret: ClientSecret,
     callback: RedirectUrl,
     scopes: Vec<Scope>,
+    extra_audiences: Vec<String>,
     rules: ClaimRules,
     transport: Transport,
 }
@@ -84,6 +86,7 @@ impl Oidc {
             client_secret: ClientSecret::new(secret.to_owned()),
             callback: RedirectUrl::from_url(public_url.join("auth/v1/oidc/callback")?),
             scopes: scopes.map(|it| Scope::new(it.to_owned())).collect(),
+            extra_audiences: comma_separated(&args.oidc_extra_audiences),
             rules: ClaimRules::new(args),
             transport: Transport::new(issuer.url()).context("API_OIDC_ISSUER")?,
             issuer,
@@ -122,7 +125,7 @@ impl Oidc {
             .set_pkce_verifier(PkceCodeVerifier::new(browser.text()));
         let tokens = request.request_async(&self.transport).await;
         let tokens = tokens.map_err(failure::exchange)?;
-        let (subject, token) = verify(&client, &tokens, browser)?;
+        let (subject, token) = self.verify(&client, &tokens, browser)?;
         if !self.rules.allows_domain(&token) {
             return Err(ApiError::sign_in("oidc_wrong_domain"));
         }
@@ -139,6 +142,40 @@ impl Oidc {
             email: self.rules.email(&token).or_else(|| self.rules.email(&info)),
             groups: self.rules.groups(&token, &info),
         })
+    }
+
+    /// The subject and all claims of a valid ID token.
+    fn verify(
+        &self,
+        client: &Client,
+        tokens: &CoreTokenResponse,
+        browser: &Secret,
+    ) -> ApiResult<(SubjectIdentifier, Value)> {
+        let token = tokens
+            .id_token()
+            .ok_or_else(|| ApiError::sign_in("oidc_no_id_token"))?;
+        let verifier = client
+            .id_token_verifier()
+            .set_other_audience_verifier_fn(|it| self.extra_audiences.contains(it));
+        let verified = token
+            .claims(&verifier, &nonce_of(browser))
+            .map_err(failure::verification)?;
+        // A token of another application can list devart as an audience. The crate does not check that.
+        if verified.audiences().len() > 1
+            && verified
+                .authorized_party()
+                .is_some_and(|it| *it != self.client_id)
+        {
+            let error = ClaimsVerificationError::InvalidAudience("azp is another client".into());
+            return Err(failure::verification(error));
+        }
+        let subject = verified.subject().clone();
+        // The crate's types keep only the standard claims.
+        let text = token.to_string();
+        let payload = text.split('.').nth(1);
+        let payload = payload.and_then(|it| BASE64_URL_SAFE_NO_PAD.decode(it).ok());
+        let claims = payload.and_then(|it| serde_json::from_slice::<Value>(&it).ok());
+        Ok((subject, claims.ok_or_else(ApiError::internal)?))
     }
 
     /// Not cached: sign-ins are rare and rate-limited, and a rotated key then works at once.
@@ -189,23 +226,4 @@ fn issuer_url(text: &str) -> anyhow::Result<IssuerUrl> {
 /// The hash of the browser's cookie, as OpenID Connect Core 15.5.2 suggests.
 fn nonce_of(browser: &Secret) -> Nonce {
     Nonce::new(hex::encode(browser.sha256()))
-}
-
-/// The subject and all claims of a valid ID token.
-fn verify(
-    client: &Client,
-    tokens: &CoreTokenResponse,
-    browser: &Secret,
-) -> ApiResult<(SubjectIdentifier, Value)> {
-    let token = tokens
-        .id_token()
-        .ok_or_else(|| ApiError::sign_in("oidc_no_id_token"))?;
-    let verified = token.claims(&client.id_token_verifier(), &nonce_of(browser));
-    let subject = verified.map_err(failure::verification)?.subject().clone();
-    // The crate's types keep only the standard claims.
-    let text = token.to_string();
-    let payload = text.split('.').nth(1);
-    let payload = payload.and_then(|it| BASE64_URL_SAFE_NO_PAD.decode(it).ok());
-    let claims = payload.and_then(|it| serde_json::from_slice::<Value>(&it).ok());
-    Ok((subject, claims.ok_or_else(ApiError::internal)?))
 }
