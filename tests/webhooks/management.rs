@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::receiver::Receiver;
-use super::{after_deliveries, text};
+use super::{add, after_deliveries, cancel_tasks, text};
 use crate::support::api::Api;
 use crate::support::cli::{Folder, Ran, run, without_database};
 use crate::support::projects::Project;
@@ -24,7 +24,9 @@ async fn an_endpoint_is_added_tested_repaired_and_removed() -> Result<()> {
     };
     for url in [
         "ftp://a.invalid",
-        "http://u:p@a.invalid",
+        "http://u:p/q@a.invalid",
+        "http://u:p@q@a.invalid",
+        "http://…@a.invalid",
         "http://a.invalid:99999",
     ] {
         webhook(&format!("add {url}"))?.refused("url must be");
@@ -82,6 +84,29 @@ async fn an_endpoint_is_added_tested_repaired_and_removed() -> Result<()> {
     assert!(
         audit.contains("delete") && !audit.contains("secret"),
         "{audit}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn credentials_in_a_url_are_sent_as_basic_authentication_and_never_shown() -> Result<()> {
+    let (db, receiver) = (Database::create().await?, Receiver::start().await?);
+    let _notify = notify::start(&db.bridge_url("notify"), &[]).await?;
+    // This status disables the endpoint, with an alert that names it.
+    let url = |user: &str| receiver.url(410).replace("//", &format!("//{user}@")) + "?to=a@b";
+    let endpoint = add(&db, &url("ada:hunter%402"), "task.*").await?;
+    assert_eq!(endpoint["url"], url("…"));
+    cancel_tasks(&db, 1).await?;
+    after_deliveries(&db, &endpoint, 1).await;
+    assert_eq!(
+        receiver.requests()[0]["headers"]["authorization"],
+        "Basic YWRhOmh1bnRlckAy"
+    );
+    let rows = format!("{:?}", crate::support::snapshot::rows(&db.owner).await?);
+    assert_eq!(
+        rows.matches("hunter").count(),
+        1,
+        "only in the endpoint's own row"
     );
     Ok(())
 }

@@ -3,10 +3,11 @@
 create or replace function devart_private.webhook_origin(p_url text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select substring(p_url from '^https?://[^/?]+')
+    select regexp_replace(substring(p_url from '^https?://[^/?]+'), '//.*@', '//')
 $$;
 
--- An endpoint without its secrets. The path of a Slack URL is one.
+-- An endpoint without its secrets. The path of a Slack URL is one, and a user name can be a token.
+-- check_webhook refuses the ellipsis, so a URL that is sent back cannot overwrite them.
 create or replace function devart_private.webhook_json(p_endpoint devart_private.webhook_endpoints)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +15,7 @@ set search_path = pg_catalog, pg_temp as $$
         'id', p_endpoint.id, 'events', p_endpoint.events, 'format', p_endpoint.format,
         'url', case p_endpoint.format
             when 'slack' then devart_private.webhook_origin(p_endpoint.url) || '/…'
-            else p_endpoint.url end,
+            else regexp_replace(p_endpoint.url, '(?<=^https?://)[^/?]*@', '…@') end,
         'status', case
             when p_endpoint.disabled_reason is not null then 'disabled'
             when p_endpoint.failing_since is not null then 'failing'
@@ -84,10 +85,12 @@ declare
     v_event text;
 begin
     if length(p_url) > 2000
-       or p_url !~ '^https?://([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-"$-~]*)?$'
+       or p_url !~ '^https?://([A-Za-z0-9._~%!$&''()*+,;=:-]+@)?'
+           '([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-"$-~]*)?$'
        or substring(devart_private.webhook_origin(p_url) from ':([0-9]{1,5})$')::int > 65535 then
         perform devart_private.refuse_argument('url', 'must be an http:// or https:// URL of at '
-            'most 2000 ASCII characters, without a user name or fragment');
+            'most 2000 ASCII characters, without a fragment, and with special characters in a '
+            'password percent-encoded');
     end if;
     if cardinality(p_events) not between 1 and 50 or array_ndims(p_events) > 1 then
         perform devart_private.refuse_argument('events', 'must list 1 to 50 event types');
