@@ -72,6 +72,40 @@ async fn a_file_has_every_row_and_no_formula() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_file_has_a_byte_order_mark_only_on_request() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let id = service(&db.owner, "Bäckerei", "10").await?;
+    run_sql(
+        &mut db.session().await?,
+        format!("select devart.charge_service('{id}', 1)"),
+    )
+    .await?;
+    let viewer = api.client(db.person("viewer").await?);
+    for path in [
+        "charges/csv?",
+        "analytics/service-usage/csv?",
+        "analytics/report/csv?by=model&",
+    ] {
+        let file = async |query: &str| {
+            let request = viewer.request(reqwest::Method::GET, &format!("/api/{path}{query}"));
+            anyhow::Ok(String::from_utf8(
+                request.send().await?.bytes().await?.into(),
+            )?)
+        };
+        let plain = file("").await?;
+        assert!(
+            plain.contains("Bäckerei") && !plain.contains('\u{feff}'),
+            "{plain}"
+        );
+        assert_eq!(file("bom=false").await?, plain);
+        assert_eq!(file("bom=true").await?, format!("\u{feff}{plain}"));
+        assert!(file("bom=yes").await?.contains("malformed_request"));
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_long_file_has_each_row_once() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

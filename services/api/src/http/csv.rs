@@ -4,14 +4,18 @@
 use std::{fmt, io};
 
 use axum::body::Body;
+use axum::extract::FromRequestParts;
 use axum::http::header;
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use serde::Deserialize;
-use serde::de::{Deserializer, MapAccess, Visitor};
+use serde::de::{DeserializeOwned, Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
+use utoipa::IntoParams;
 
+use super::url::parse_query;
 use crate::data::page::Page;
 use crate::error::{ApiError, ApiResult};
 
@@ -21,6 +25,30 @@ const MOST_ROWS: usize = 100_000;
 /// With these a cell would be a formula to those who open it: also in the width of East Asian
 /// letters, and behind what is not to be seen, which some programs leave out.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
+
+/// The parameters that every export has.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct CsvOptions {
+    /// Begin with a byte order mark, which Excel needs to read the file as UTF-8.
+    bom: Option<bool>,
+}
+
+/// The query string of an export: the filter of its list, and the options.
+pub struct CsvQuery<T>(pub T, pub CsvOptions);
+
+impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for CsvQuery<T> {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> ApiResult<Self> {
+        let query = parts.uri.query().unwrap_or_default();
+        let filter: Vec<&str> = query
+            .split('&')
+            .filter(|it| !it.starts_with("bom="))
+            .collect();
+        Ok(Self(parse_query(&filter.join("&"))?, parse_query(query)?))
+    }
+}
 
 /// A list that is read from its beginning.
 pub trait Export: Send + 'static {
@@ -36,10 +64,13 @@ pub trait Export: Send + 'static {
 ///
 /// # Errors
 /// Those of the first page.
-pub async fn answer<E: Export>(mut list: E) -> ApiResult<Response> {
+pub async fn answer<E: Export>(mut list: E, options: CsvOptions) -> ApiResult<Response> {
     let first = list.next_page().await?;
     let names = first.items.first().map(|row| names(row)).transpose()?;
-    let beginning = names.unwrap_or_default() + &lines(&first.items)?;
+    let mut beginning = names.unwrap_or_default() + &lines(&first.items)?;
+    if options.bom == Some(true) && !beginning.is_empty() {
+        beginning.insert(0, '\u{feff}');
+    }
     let rest = Rest {
         list,
         rows: first.items.len(),

@@ -10,7 +10,7 @@ use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
 use crate::http::change::Change;
-use crate::http::csv::{self, Export};
+use crate::http::csv::{self, CsvOptions, CsvQuery, Export};
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
 use crate::model::analytics::{
@@ -70,15 +70,16 @@ async fn service_usage(
 ///
 /// As CSV, from the cursor on: 100,000 rows at most, whatever the limit.
 #[utoipa::path(
-    get, path = "/api/analytics/service-usage/csv", tag = "analytics", params(UsageFilter),
+    get, path = "/api/analytics/service-usage/csv", tag = "analytics",
+    params(UsageFilter, CsvOptions),
     responses((status = 200, body = String, content_type = "text/csv"), Problems),
 )]
 async fn export_usage(
     session: Session,
-    UrlQuery(filter): UrlQuery<UsageFilter>,
+    CsvQuery(filter, options): CsvQuery<UsageFilter>,
 ) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
-    csv::answer(AllUsage { session, filter }).await
+    csv::answer(AllUsage { session, filter }, options).await
 }
 
 struct AllUsage {

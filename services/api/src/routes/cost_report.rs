@@ -11,7 +11,7 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
-use crate::http::csv::{self, Export};
+use crate::http::csv::{self, CsvOptions, CsvQuery, Export};
 use crate::http::url::UrlQuery;
 use crate::model::cost_report::{ReportFilter, ReportRow};
 use crate::openapi::Problems;
@@ -43,15 +43,16 @@ async fn report(
 ///
 /// As CSV with the columns of its groups: 100,000 rows at most, whatever the limit.
 #[utoipa::path(
-    get, path = "/api/analytics/report/csv", tag = "analytics", params(ReportFilter),
+    get, path = "/api/analytics/report/csv", tag = "analytics",
+    params(ReportFilter, CsvOptions),
     responses((status = 200, body = String, content_type = "text/csv"), Problems),
 )]
 async fn export_report(
     session: Session,
-    UrlQuery(filter): UrlQuery<ReportFilter>,
+    CsvQuery(filter, options): CsvQuery<ReportFilter>,
 ) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
-    csv::answer(WholeReport { session, filter }).await
+    csv::answer(WholeReport { session, filter }, options).await
 }
 
 struct WholeReport {

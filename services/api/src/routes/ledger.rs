@@ -9,7 +9,7 @@ use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
-use crate::http::csv::{self, Export};
+use crate::http::csv::{self, CsvOptions, CsvQuery, Export};
 use crate::http::url::UrlQuery;
 use crate::model::ledger::{LedgerEntry, LedgerFilter};
 use crate::openapi::Problems;
@@ -42,13 +42,17 @@ async fn list(
 ///
 /// As CSV, from the cursor on: 100,000 rows at most, whatever the limit.
 #[utoipa::path(
-    get, path = "/api/charges/csv", tag = "analytics", params(LedgerFilter),
+    get, path = "/api/charges/csv", tag = "analytics",
+    params(LedgerFilter, CsvOptions),
     responses((status = 200, body = String, content_type = "text/csv"), Problems),
 )]
-async fn export(session: Session, UrlQuery(filter): UrlQuery<LedgerFilter>) -> ApiResult<Response> {
+async fn export(
+    session: Session,
+    CsvQuery(filter, options): CsvQuery<LedgerFilter>,
+) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
     let filter = with_service_id(filter, &session).await?;
-    csv::answer(Charges { session, filter }).await
+    csv::answer(Charges { session, filter }, options).await
 }
 
 async fn with_service_id(mut filter: LedgerFilter, session: &Session) -> ApiResult<LedgerFilter> {
