@@ -14,6 +14,8 @@ fn dashboards_have_fixed_unique_uids_and_let_people_choose_the_data_source() -> 
         dashboards.iter().map(|it| &it.file).collect::<Vec<_>>(),
         ["operations.json", "tasks.json"]
     );
+    let sources =
+        std::fs::read_to_string(directory().join("provisioning/datasources/devart.yaml"))?;
     let mut uids = BTreeSet::new();
     for dashboard in &dashboards {
         let (file, json) = (&dashboard.file, &dashboard.json);
@@ -24,6 +26,13 @@ fn dashboards_have_fixed_unique_uids_and_let_people_choose_the_data_source() -> 
         let source = dashboard.variables().next().context("a variable")?;
         assert_eq!(source["name"], "datasource", "{file}");
         assert_eq!(source["type"], "datasource", "{file}");
+        let [name, id] = ["text", "value"].map(|it| text(&source["current"][it]));
+        let kind = sources.split_once(&format!("name: {name}\n    uid: {id}\n    type: "));
+        let kind = kind.and_then(|(_, rest)| rest.lines().next());
+        assert!(
+            kind.is_some_and(|it| text(&source["query"]).contains(it)),
+            "{file} must preselect devart's data source"
+        );
         let wanted = json!({"type": source["query"], "uid": "${datasource}"});
         for panel in dashboard.charts() {
             let title = text(&panel["title"]);
