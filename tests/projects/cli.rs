@@ -1,12 +1,14 @@
 //! `devart project`, and `--project` through the API and through the database.
 
 use anyhow::{Context, Result};
+use serde_json::json;
 
-use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{charge, service};
 use crate::support::cli::{Folder, command, run, without_database};
+use crate::support::gateway::add_model;
 use crate::support::projects::{Project, email_of};
+use crate::support::{Database, queue};
 
 const REFUSAL: &str = "does not exist, or you are not a member";
 
@@ -47,6 +49,19 @@ async fn an_admin_sets_up_a_project_without_the_database() -> Result<()> {
         (
             "project member remove support lead+1@example.org",
             "Removed",
+        ),
+        (
+            "--project support user add bo@example.org --role admin",
+            "to support as admin",
+        ),
+        (
+            "--project support user invite bo@example.org",
+            "to support as viewer",
+        ),
+        ("project member list support", "bo@example.org"),
+        (
+            "--project support user role bo@example.org none",
+            "from support",
         ),
         ("project member list support", "No members"),
         ("project archive support", "Archived"),
@@ -100,5 +115,90 @@ async fn commands_on_the_database_list_and_find_names_in_their_project() -> Resu
     }
     devart("sales", "workflow list")?.refused(REFUSAL);
     devart("a b", "workflow list")?.refused("not a project name");
+    Ok(())
+}
+
+#[tokio::test]
+async fn no_command_on_the_database_ignores_the_project_silently() -> Result<()> {
+    let db = Database::create().await?;
+    Project::create(&db, "two").await?;
+    let devart = |line: &str| {
+        let words: Vec<&str> = line.split(' ').collect();
+        run(command(&db.url(), &words)?.env("API_PUBLIC_URL", "https://devart.invalid"))
+    };
+    let roles = "select concat_ws('/',
+        coalesce((select role::text from devart_private.list_users() where email = $1), ''),
+        (select role from devart.project_members where user_id = devart_private.user_of($1)),
+        (select role from devart_private.pending_members where email = $1))";
+    for (line, expected) in [
+        (
+            "--project two user add a@example.org --role supervisor",
+            "/supervisor",
+        ),
+        (
+            "--project default user role a@example.org viewer",
+            "viewer/supervisor",
+        ),
+        (
+            "user add a@example.org --role admin --project two",
+            "viewer/admin",
+        ),
+        ("--project two user role a@example.org none", "viewer"),
+        (
+            "--project two user invite b@example.org --role admin",
+            "/admin",
+        ),
+    ] {
+        devart(line)?.ok();
+        let query = sqlx::query_scalar(roles).bind(line.split(' ').find(|it| it.contains('@')));
+        let found: String = query.fetch_one(&db.owner).await?;
+        assert_eq!(found, expected, "{line}");
+    }
+
+    const NOTE: &str = "applies to the whole installation";
+    for line in [
+        "user remove a@example.org",
+        "user suspend a@example.org",
+        "settings set lease_seconds 60",
+        "outbox purge --buried",
+        "model remove smart",
+        "token --role admin",
+    ] {
+        devart(&format!("{line} --project two"))?.refused(NOTE);
+    }
+    assert!(
+        devart("--project two user list")?
+            .ok()
+            .stderr
+            .contains(NOTE)
+    );
+    let mut in_shell = command(&db.url(), &["settings", "reset", "lease_seconds"])?;
+    assert!(
+        run(in_shell.env("DEVART_PROJECT", "two"))?
+            .ok()
+            .stderr
+            .contains(NOTE)
+    );
+
+    let task = queue::create(&db.owner, json!({"title": "t"})).await?;
+    devart(&format!("--project default why {task}"))?.ok();
+    devart(&format!("--project two why {task}"))?.refused("in the project two");
+    let model = add_model(&db.owner, "smart", json!({})).await?;
+    assert!(
+        devart("--project two model list")?
+            .ok()
+            .stdout
+            .contains("smart")
+    );
+    sqlx::query("select devart.share_service($1, projects => '{default}')")
+        .bind(model)
+        .execute(&db.owner)
+        .await?;
+    for line in [
+        "--project two model list",
+        "--project two model list --json",
+    ] {
+        assert!(!devart(line)?.ok().stdout.contains("smart"), "{line}");
+    }
     Ok(())
 }

@@ -2,10 +2,12 @@
 
 mod handover;
 mod help;
+mod scope;
 
 use std::process::ExitCode;
 
 use anyhow::Result;
+use clap::parser::ValueSource;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use devart_cli::DevCommand;
 use devart_common::layout::Layout;
@@ -184,29 +186,12 @@ enum Agent {
     Manage(agent::Manage),
 }
 
-impl Command {
-    /// The other commands must work before the selected project exists.
-    fn works_in_a_project(&self) -> bool {
-        !matches!(
-            self,
-            Self::Project(_)
-                | Self::Login(_)
-                | Self::Logout
-                | Self::Init(_)
-                | Self::Migrate { .. }
-                | Self::Backup(_)
-                | Self::Restore(_)
-        )
-    }
-}
-
 fn main() -> ExitCode {
     let matches = help::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     devart_cli::main(|| {
-        if arguments.command.works_in_a_project() {
-            devart_operator::project::select(arguments.project.as_deref())?;
-        }
+        let is_option = matches.value_source("project") == Some(ValueSource::CommandLine);
+        scope::enter(&arguments.command, arguments.project.as_deref(), is_option)?;
         run(arguments.command)
     })
 }

@@ -181,7 +181,9 @@ begin
     if put_user.encrypted_password is not null then
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
-    insert into devart.user_roles as r (user_id, role) values (v_user_id, put_user.app_role)
+    -- Null for a member of another project, whose role in the installation stays as it is.
+    insert into devart.user_roles as r (user_id, role)
+    select v_user_id, put_user.app_role where put_user.app_role is not null
     on conflict (user_id) do update set role = excluded.role, from_group = false
         where r.role <> excluded.role or r.from_group;
     return v_user_id;

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -54,16 +54,30 @@ impl GivenId {
     /// The full id of something of one of these kinds, as `devart.find_by_short_id` names them.
     pub async fn resolve(&self, db: &mut PgConnection, kinds: &[&str]) -> Result<Uuid> {
         if let Some(id) = self.full() {
+            // The database's owner can reach every project by id.
+            if let Some(project) = crate::project::selected() {
+                let sql =
+                    "select $1 in (select id from devart.find_by_short_id(right($1::text, 8)))";
+                let query = sqlx::query_scalar(sql).bind(id).fetch_one(db);
+                let is_there: bool = query.await.context("looking up the id")?;
+                ensure!(
+                    is_there,
+                    "no {} in the project {project} matches {id}",
+                    kinds.join(" or ")
+                );
+            }
             return Ok(id);
         }
         let mut ids: Vec<Uuid> = sqlx::query_scalar(
             "select id from devart.agents where 'agent' = any ($2) and name = $1
                and project_id = (select devart.current_project())
              union all
-             select id from devart.service_registry where 'service' = any ($2) and name = $1",
+             select id from devart.service_registry where 'service' = any ($2) and name = $1
+               and (not $3 or devart_private.service_usable(id, devart.current_project()))",
         )
         .bind(&self.0)
         .bind(kinds)
+        .bind(crate::project::other_than_default().is_some())
         .fetch_all(&mut *db)
         .await
         .context("looking up the name")?;

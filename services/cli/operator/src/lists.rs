@@ -72,7 +72,11 @@ pub const STUCK: List = List {
 pub const MODELS: List = List {
     path: "/api/models",
     columns: &[],
-    sql: as_json!("select * from devart.model_status order by name"),
+    sql: as_json!(
+        "select * from devart.model_status where devart.current_project() = devart.default_project()
+             or devart_private.service_usable(id, devart.current_project())
+         order by name"
+    ),
 };
 
 /// `devart workflow list --json` from the database

@@ -47,18 +47,18 @@ impl Role {
     }
 }
 
-/// Makes an account, or gives an existing one this role and, if there is one, this password.
+/// Makes an account, or gives an existing one this role and password, where given.
 pub async fn put(
     connection: &mut PgConnection,
     email: &str,
     password: Option<&str>,
-    role: Role,
+    role: impl Into<Option<Role>>,
 ) -> Result<Uuid> {
     let hash = password.map(password::hash).transpose()?;
     sqlx::query_scalar("select devart_private.put_user($1, $2, $3::devart.app_role)")
         .bind(email)
         .bind(hash)
-        .bind(role.name())
+        .bind(role.into().map(Role::name))
         .fetch_one(connection)
         .await
         .map_err(database::explain)

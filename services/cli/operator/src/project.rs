@@ -4,6 +4,9 @@ use std::sync::OnceLock;
 
 use anyhow::{Result, anyhow};
 
+/// The project that every installation has.
+pub const DEFAULT: &str = "default";
+
 static SELECTED: OnceLock<String> = OnceLock::new();
 
 /// Selects the project for the rest of the process. An empty name selects none.
@@ -18,6 +21,11 @@ pub fn select(given: Option<&str>) -> Result<()> {
 /// The name of the selected project.
 pub fn selected() -> Option<&'static str> {
     SELECTED.get().map(String::as_str)
+}
+
+/// The selected project, unless it is `default`, whose roles are those of the installation.
+pub(crate) fn other_than_default() -> Option<&'static str> {
+    selected().filter(|name| *name != DEFAULT)
 }
 
 /// A project's name for clap. It needs no escaping in a path, a header or a connection option.

@@ -170,7 +170,10 @@ async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
         "select name::text, provider, upstream, lower(status::text) as status, input_price,
                 output_price, budget_usd::numeric, period::text, spent_usd::numeric, fallback::text,
                 is_pattern, health, last_error
-         from devart.model_status where $1::text is null or name = $1 order by name",
+         from devart.model_status where name = $1 or $1::text is null and (
+             devart.current_project() = devart.default_project()
+             or devart_private.service_usable(id, devart.current_project()))
+         order by name",
     )
     .bind(name)
     .fetch_all(db)

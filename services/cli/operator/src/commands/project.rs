@@ -115,17 +115,13 @@ pub struct User {
     email: String,
 }
 
-impl Named {
-    fn members(&self) -> String {
-        format!("/api/projects/{}/members", self.name)
-    }
+fn members_of(project: &str) -> String {
+    format!("/api/projects/{project}/members")
 }
 
-impl User {
-    fn path_in(&self, list: &str) -> String {
-        let email: String = byte_serialize(self.email.as_bytes()).collect();
-        format!("{list}/{email}")
-    }
+fn path_in(list: &str, email: &str) -> String {
+    let email: String = byte_serialize(email.as_bytes()).collect();
+    format!("{list}/{email}")
 }
 
 /// Runs the command through the API.
@@ -181,15 +177,10 @@ async fn member(command: Member) -> Result<()> {
     match command {
         Member::Add { named, user, role } => {
             let remote = Remote::to_change().await?;
-            let (path, role) = (user.path_in(&named.members()), role.name());
-            let added = remote.put(&path, &json!({"role": role})).await?;
-            say!("Added {} to {} as {role}.", user.email, named.name);
-            if added["is_pending"] == true {
-                explain_pending(&added, &user.email);
-            }
+            set_member(&remote, &named.name, &user.email, Some(role.name())).await?;
         }
         Member::List { named, format } => {
-            let mut members = items(&named.members()).await?;
+            let mut members = items(&members_of(&named.name)).await?;
             for member in &mut members {
                 member["is_pending"] = Value::Bool(member["user_id"].is_null());
             }
@@ -198,9 +189,29 @@ async fn member(command: Member) -> Result<()> {
         }
         Member::Remove { named, user } => {
             let remote = Remote::to_change().await?;
-            remote.delete(&user.path_in(&named.members())).await?;
-            say!("Removed {} from {}.", user.email, named.name);
+            set_member(&remote, &named.name, &user.email, None).await?;
         }
+    }
+    Ok(())
+}
+
+/// Adds a member or changes their role. No role removes them.
+pub(super) async fn set_member(
+    remote: &Remote,
+    project: &str,
+    email: &str,
+    role: Option<&str>,
+) -> Result<()> {
+    let path = path_in(&members_of(project), email);
+    let Some(role) = role else {
+        remote.delete(&path).await?;
+        say!("Removed {email} from {project}.");
+        return Ok(());
+    };
+    let added = remote.put(&path, &json!({"role": role})).await?;
+    say!("Added {email} to {project} as {role}.");
+    if added["is_pending"] == true {
+        explain_pending(&added, email);
     }
     Ok(())
 }
@@ -226,7 +237,7 @@ async fn billing(command: Billing) -> Result<()> {
     match command {
         Billing::Add(user) => {
             let remote = Remote::to_change().await?;
-            remote.put(&user.path_in(LIST), &json!({})).await?;
+            remote.put(&path_in(LIST, &user.email), &json!({})).await?;
             say!("{} can read the costs of all projects.", user.email);
         }
         Billing::List(format) => {
@@ -238,7 +249,7 @@ async fn billing(command: Billing) -> Result<()> {
         }
         Billing::Remove(user) => {
             let remote = Remote::to_change().await?;
-            remote.delete(&user.path_in(LIST)).await?;
+            remote.delete(&path_in(LIST, &user.email)).await?;
             say!("{} is no longer a billing user.", user.email);
         }
     }

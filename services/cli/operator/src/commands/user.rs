@@ -21,7 +21,7 @@ use crate::people::{self, Role};
 use crate::remote::Remote;
 use crate::table::Format;
 use crate::target::Target;
-use crate::{given_keys, names};
+use crate::{given_keys, names, project};
 
 /// What can be done with accounts.
 #[derive(Debug, Subcommand)]
@@ -40,7 +40,7 @@ pub enum User {
     Invite {
         #[arg(value_parser = names::new_email)]
         email: String,
-        /// The role in the project default; none for a member of other projects only
+        /// The role in the selected project; none for a member of other projects only
         #[arg(long, default_value = "viewer")]
         role: Permission,
     },
@@ -145,9 +145,21 @@ async fn add(
     let made_up = (is_new && !password_stdin).then(|| random::word(20));
     let given = password_stdin.then(read_password).transpose()?;
     let password = made_up.as_deref().or(given.as_deref());
-    people::put(connection, email, password, role).await?;
+    let mut change = connection.begin().await.context("beginning")?;
+    let project = project::other_than_default();
+    people::put(
+        &mut change,
+        email,
+        password,
+        project.is_none().then_some(role),
+    )
+    .await?;
+    if let Some(project) = project {
+        set_member(&mut change, project, email, Some(role.name())).await?;
+    }
+    change.commit().await.context("committing")?;
     let what = if is_new { "a new" } else { "now" };
-    say!("{email} is {what} {}", role.name());
+    say!("{email} is {what} {}{}", role.name(), in_project());
     if let Some(password) = &made_up {
         say!("password: {password}");
     }
@@ -165,14 +177,20 @@ async fn invite(connection: &mut PgConnection, email: &str, role: Permission) ->
     // A setting that is wrong must not leave an invitation behind.
     let link = token.as_ref().map(invitation_link).transpose()?;
     let mailer = if signs_in_elsewhere { None } else { mailer()? };
+    let mut change = connection.begin().await.context("beginning")?;
+    let project = project::other_than_default();
     sqlx::query("select devart_private.invite_user($1, $2::devart.app_role, $3)")
         .bind(email)
-        .bind(role.role())
+        .bind(role.role().filter(|_| project.is_none()))
         .bind(token.as_ref().map(|token| token.sha256().to_vec()))
-        .execute(connection)
+        .execute(&mut *change)
         .await
         .map_err(database::explain)
         .with_context(|| format!("inviting {email}"))?;
+    if let Some(project) = project.filter(|_| role != Permission::None) {
+        set_member(&mut change, project, email, role.role()).await?;
+    }
+    change.commit().await.context("committing")?;
     print_invited(email, role.role());
     let Some(link) = link else {
         say!("and gets that role once Supabase Auth has confirmed the address: invite them there");
@@ -227,16 +245,38 @@ pub(super) fn setting(name: &str) -> Option<String> {
 }
 
 async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) -> Result<()> {
-    sqlx::query("select devart_private.set_user_role($1, $2::devart.app_role)")
-        .bind(email)
-        .bind(role.role())
-        .execute(&mut *connection)
-        .await
-        .map_err(database::explain)
-        .with_context(|| format!("changing the role of {email}"))?;
+    if let Some(project) = project::other_than_default() {
+        if set_member(connection, project, email, role.role()).await? {
+            say!("This address has no account yet. The role begins at its first login.");
+        }
+    } else {
+        sqlx::query("select devart_private.set_user_role($1, $2::devart.app_role)")
+            .bind(email)
+            .bind(role.role())
+            .execute(&mut *connection)
+            .await
+            .map_err(database::explain)
+            .with_context(|| format!("changing the role of {email}"))?;
+    }
     print_role(email, role.role());
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())
+}
+
+/// Returns whether the membership is pending. No role removes it.
+async fn set_member(
+    connection: &mut PgConnection,
+    project: &str,
+    email: &str,
+    role: Option<&str>,
+) -> Result<bool> {
+    sqlx::query_scalar("select devart.set_project_member($1, $2, $3::devart.app_role)")
+        .bind(project)
+        .bind(email)
+        .bind(role)
+        .fetch_one(connection)
+        .await
+        .map_err(database::explain)
 }
 
 /// Works without the API, because recovering an admin may need it.
@@ -280,17 +320,24 @@ fn print_suspended(email: &str, is_suspended: bool) {
     }
 }
 
+fn in_project() -> String {
+    project::other_than_default().map_or_else(String::new, |name| format!(" in the project {name}"))
+}
+
 fn print_invited(email: &str, role: Option<&str>) {
     match role {
-        Some(role) => say!("{email} is invited as {role}"),
+        Some(role) => say!("{email} is invited as {role}{}", in_project()),
         None => say!("{email} is invited without a role in the project default"),
     }
 }
 
 fn print_role(email: &str, role: Option<&str>) {
     match role {
-        Some(role) => say!("{email} is now {role}"),
-        None => say!("{email} no longer has access to the project default"),
+        Some(role) => say!("{email} is now {role}{}", in_project()),
+        None => say!(
+            "{email} no longer has access to the project {}",
+            project::selected().unwrap_or(project::DEFAULT)
+        ),
     }
 }
 

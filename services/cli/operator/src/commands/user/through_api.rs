@@ -6,7 +6,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{User, print_invited, print_role, print_suspended};
+use crate::commands::project::set_member;
 use crate::given_keys::{self, GivenKey};
+use crate::project;
 use crate::remote::Remote;
 
 pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
@@ -22,6 +24,9 @@ pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
             "setting another user's password needs the database. Set DATABASE_URL, or omit \
              --password-stdin to email a link"
         ),
+        User::Add { email, role, .. } if project::other_than_default().is_some() => {
+            set_role(remote, &email, Some(role.name())).await
+        }
         User::Add { email, role, .. } => {
             let users = remote.all("/api/users").await?;
             match users.iter().any(|it| it["email"] == email.to_lowercase()) {
@@ -55,6 +60,9 @@ pub(super) async fn run(remote: &Remote, command: User) -> Result<()> {
 }
 
 async fn invite(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> {
+    if let Some(project) = project::other_than_default().filter(|_| role.is_some()) {
+        return set_member(remote, project, email, role).await;
+    }
     let body = json!({"email": email, "role": role});
     let invited = remote.post("/api/users", &body).await?;
     print_invited(email, role);
@@ -69,6 +77,9 @@ async fn invite(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> 
 }
 
 async fn set_role(remote: &Remote, email: &str, role: Option<&str>) -> Result<()> {
+    if let Some(project) = project::other_than_default() {
+        return set_member(remote, project, email, role).await;
+    }
     let path = format!("/api/users/{}/role", remote.user(email).await?);
     let response = remote.put(&path, &json!({"role": role})).await?;
     print_role(email, role);
