@@ -11,7 +11,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_swagger_ui::SwaggerUi;
 
 use crate::error::ApiError;
-use crate::http::{address_limit, base_path, observe, security_headers, timeout};
+use crate::http::{address_limit, base_path, observe, security_headers, timeout, token_cors};
 use crate::openapi::{ApiDocument, DOCS_PATH, DOCUMENT_PATH, with_optional_bodies};
 use crate::state::AppState;
 use crate::{console, mcp, routes};
@@ -45,6 +45,7 @@ pub fn router(state: AppState, cors: Option<CorsLayer>) -> Router {
     };
     let prefix = state.console.base_path.clone();
     let router = router
+        .layer(from_fn(token_cors::allow))
         .layer(from_fn_with_state(state.clone(), security_headers::add))
         .layer(from_fn(observe::observe))
         .with_state(state);
@@ -61,6 +62,11 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::records::router())
         .merge(routes::claims::router())
         .merge(routes::steps::router())
+        .merge(routes::files::router())
+        .merge(routes::questions::router())
+        .merge(routes::conversations::router())
+        .merge(routes::outputs::router())
+        .merge(routes::streams::router())
         .merge(routes::task_logs::router())
         .merge(routes::tool_calls::router())
         .merge(routes::tools::router())

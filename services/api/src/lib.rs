@@ -31,6 +31,7 @@ mod sandbox_proxy;
 mod schema_gate;
 mod server;
 mod state;
+mod task_watch;
 mod webhook_events;
 
 use clap::Parser;

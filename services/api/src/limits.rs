@@ -29,6 +29,8 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// those of others.
 const SEARCHES_AT_ONCE: usize = 1;
 
+const BROWSERS_PER_TASK: usize = 16;
+
 /// Of the largest log-ins there is room for so many: 16 MiB.
 const SIGN_INS_AT_ONCE: usize = 1024;
 
@@ -65,6 +67,8 @@ pub struct Limits {
     /// Requests that last, each of which holds a connection from its client for as long: claims that
     /// wait for tasks; commands, logs and files of sandboxes.
     pub lasting: KeyedSemaphore<Uuid>,
+    /// Streams and downloads with access tokens, by task.
+    pub browsers: KeyedSemaphore<Uuid>,
     /// Searches.
     pub searches: KeyedSemaphore<Uuid>,
     /// Bodies of deliveries, whose senders are not known yet.
@@ -97,6 +101,7 @@ impl Limits {
                 client_connections.div_ceil(LASTING_SHARE).max(1),
                 patience,
             ),
+            browsers: KeyedSemaphore::new(BROWSERS_PER_TASK, patience),
             searches: KeyedSemaphore::new(SEARCHES_AT_ONCE, patience),
             deliveries: WebhookQuotas::default(),
             sign_ins: BodyQuota::new(SIGN_INS_AT_ONCE, Bounds::SIGN_IN),
@@ -173,6 +178,7 @@ impl Limits {
                 self.agents.forget_quiet_keys();
                 self.task_tokens.forget_quiet_keys();
                 self.lasting.forget_quiet_keys();
+                self.browsers.forget_quiet_keys();
                 self.searches.forget_quiet_keys();
                 self.deliveries.forget_quiet_keys();
                 self.sign_ins.forget_quiet_keys();

@@ -32,6 +32,7 @@ pub const DOCS_PATH: &str = "/api/docs";
     tags(
         (name = "overview", description = "System overview and alerts"),
         (name = "tasks", description = "Create, inspect and manage tasks"),
+        (name = "applications", description = "Output, questions and files for customers"),
         (name = "agent work", description = "Endpoints that agents call while working"),
         (name = "agents", description = "Agents and their keys"),
         (name = "service accounts", description = "Service accounts and their keys"),

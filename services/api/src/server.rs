@@ -69,6 +69,7 @@ pub async fn serve(
     Arc::clone(&state.limits).forget_quiet_keys(shutdown.clone());
     let startup_check = StartupCheck::ask(state.pools.readiness.clone(), &shutdown);
     tokio::spawn(keep_asking_for_the_schema(state.clone()));
+    tokio::spawn(watch_tasks(state.clone()));
     if !config.maintain_interval.is_zero() {
         let (state, shutdown) = (state.clone(), shutdown.clone());
         tokio::spawn(async move {
@@ -126,6 +127,11 @@ async fn tell(state: AppState, mut wakeups: Wakeups, whom: fn(&AppState) -> &Not
             () = wakeups.next() => whom(&state).notify_waiters(),
         }
     }
+}
+
+async fn watch_tasks(state: AppState) {
+    let watching = state.task_watch.serve(&state.pools.people);
+    state.shutdown.run_until_cancelled(watching).await;
 }
 
 async fn keep_asking_for_the_schema(state: AppState) {

@@ -27,6 +27,7 @@ use crate::postgrest::Postgrest;
 use crate::realtime_proxy::RealtimeProxy;
 use crate::sandbox_proxy::SandboxProxy;
 use crate::schema_gate::SchemaGate;
+use crate::task_watch::TaskWatch;
 
 /// A cheap handle on everything a handler may need.
 #[derive(Clone)]
@@ -64,6 +65,9 @@ pub struct Shared {
     pub sandbox_changed: Notify,
     /// Bounds how many claims are tried in the database at once.
     pub claim_slots: Semaphore,
+    /// Bounds the connections that uploads and downloads use.
+    pub file_slots: Semaphore,
+    pub task_watch: TaskWatch,
     pub maintenance: Maintenance,
     pub metrics: PrometheusHandle,
     pub shutdown: CancellationToken,
@@ -126,6 +130,8 @@ impl AppState {
             embedded: Notify::new(),
             sandbox_changed: Notify::new(),
             claim_slots: Semaphore::new(config.concurrent_claims.max(1)),
+            file_slots: Semaphore::new(config.pool.max_connections.div_ceil(4).max(1) as usize),
+            task_watch: TaskWatch::default(),
             maintenance: Maintenance::new(config.maintain_interval),
             metrics,
             shutdown,

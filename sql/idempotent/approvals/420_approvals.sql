@@ -59,7 +59,8 @@ begin
             where i.id = new.subject_id)
         else (select t.project_id from devart.tasks t where t.id = new.subject_id)
     end, new.project_id);
-    if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
+    if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00'
+       and new.detail -> 'approver' is null then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
     end if;
     return new;
@@ -225,6 +226,9 @@ begin
     if v_approval.status <> 'PENDING' or v_approval.expires_at <= clock_timestamp() then
         perform devart_private.refuse_argument(
             'approval_id', 'The approval has already been decided or has expired.', '55000');
+    elsif v_approval.detail ? 'approver' then
+        perform devart_private.refuse_argument(
+            'approval_id', 'This request is for the customer. Answer it as a question.', '55000');
     end if;
     execute format(
             'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))

@@ -23,6 +23,7 @@ begin
         and case
             when p_approval.status <> 'APPROVED' then true
             when p_approval.usable_until <= clock_timestamp() then false
+            when p_approval.detail ? 'approver' then true
             when p_approval.grant_id is null then devart_private.has_votes(p_approval)
             else devart_private.grant_is_in_force(p_approval.grant_id)
         end;

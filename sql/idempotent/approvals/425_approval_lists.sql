@@ -20,6 +20,8 @@ begin
     select a.id from devart.approvals a
     where a.status = find_approvals.status and uuid_send(a.id) < v_before
       and a.project_id = v_project_id
+      -- Users cannot decide a customer's confirmation.
+      and (a.status <> 'PENDING' or a.detail -> 'approver' is null)
     order by uuid_send(a.id) desc limit find_approvals.max_rows;
 end
 $$;

@@ -82,8 +82,20 @@ begin
      from devart.approvals p
      where p.project_id = (select devart.current_project())
        and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
-       and (p.id = any (v_snoozed)) = p_snoozed
+       and (p.id = any (v_snoozed)) = p_snoozed and p.detail -> 'approver' is null
      order by uuid_send(p.id) limit p_max_rows)
+    union all
+    (select q.id, 'question', (select t.title::text from devart.tasks t where t.id = q.task_id),
+         q.question, q.waiting_since
+     from (
+         select w.question_id as id, w.task_id, w.question, w.waiting_since
+         from devart.task_waits w where w.project_id = (select devart.current_project())
+         union all
+         select p.id, p.subject_id, p.summary, p.created_at from devart.approvals p
+         where p.project_id = (select devart.current_project()) and p.status = 'PENDING'
+           and p.detail ? 'approver') q
+     where q.id > p_after and (q.id = any (v_snoozed)) = p_snoozed
+     order by q.id limit p_max_rows)
     union all
     select t.* from devart_private.troubles(p_after, p_max_rows, v_snoozed, p_snoozed) t
     where t.id > p_after;
@@ -114,7 +126,7 @@ drop function if exists devart.inbox(uuid, int, boolean);
 drop function if exists devart.inbox(uuid, int, boolean, text);
 
 -- All that waits for people, the oldest first: at most max_rows (1 to 1000) after an id. kind:
--- approval, or task, run, schedule, stop, starved and stuck, as devart_private.troubles says.
+-- approval, question, or one of those of devart_private.troubles.
 -- title: of the task that an approval is about. votes: for yes. decisions: what the caller can
 -- decide about it; none when they may only look, with the reason as objection. trust: whether
 -- strangers may have written what it is about; null when that is no work. cost_usd: what is asked
@@ -129,7 +141,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean
+    lacks_approvers boolean, question json
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -152,11 +164,12 @@ begin
         case w.kind
             when 'approval' then devart.approval_trust(a)
             when 'run' then (select r.trust from devart.workflow_runs r where r.id = w.id)
-            else (select k.trust from devart.tasks k where k.id = w.id) end,
+            else (select k.trust from devart.tasks k where k.id = coalesce(q.task_id, w.id)) end,
         devart_private.cost_of_item(w.id, w.kind, a),
         (select s.until from devart_private.snoozes s
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
-        case when o.is_own then not devart_private.can_be_approved(a) else false end
+        case when o.is_own then not devart_private.can_be_approved(a) else false end,
+        case when w.kind = 'question' then devart_private.open_question(q.task_id) end
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l
@@ -168,6 +181,13 @@ begin
     left join lateral (
         select d.* from devart_private.objection_to_decide(a, v_person) d where a.id is not null
     ) o on true
+    left join lateral (
+        select k.task_id from devart.task_waits k
+        where w.kind = 'question' and k.project_id = (select devart.current_project())
+          and k.question_id = w.id
+        union all
+        select p.subject_id from devart.approvals p where w.kind = 'question' and p.id = w.id
+    ) q on true
     order by w.id;
 end
 $$;

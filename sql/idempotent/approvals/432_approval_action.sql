@@ -14,6 +14,7 @@ begin
     select a.* into v_last from devart.approvals a
     where a.subject_id = p_question.subject_id and a.subject = p_question.subject
       and a.key = p_question.key
+      and a.detail -> 'approver' is not distinct from p_question.detail -> 'approver'
     order by a.id desc limit 1;
     if v_last.digest is distinct from p_question.digest or v_last.decision is null then
         return null;

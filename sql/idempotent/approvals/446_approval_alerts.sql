@@ -20,7 +20,7 @@ end
 $$;
 
 create or replace trigger approvals_after_insert after insert on devart.approvals
-    for each row when (new.status = 'PENDING')
+    for each row when (new.status = 'PENDING' and new.detail -> 'approver' is null)
     execute function devart_private.approvals_after_insert();
 
 -- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
@@ -64,7 +64,7 @@ declare
 begin
     -- By its id, which is as old as the row: there is an index.
     select a.* into v_oldest from devart.approvals a
-    where a.status = 'PENDING' order by uuid_send(a.id) limit 1;
+    where a.status = 'PENDING' and a.detail -> 'approver' is null order by uuid_send(a.id) limit 1;
     if not found then
         return 0;
     end if;
@@ -79,13 +79,15 @@ begin
         select o.* from devart.projects p
         cross join lateral (
             select a.* from devart.approvals a where a.project_id = p.id and a.status = 'PENDING'
+              and a.detail -> 'approver' is null
             order by uuid_send(a.id) limit 1) o
         where o.created_at <= now() - v_pause
     loop
         perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
             'waiting', (select count(*) from (
                 select from devart.approvals a
-                where a.project_id = v_oldest.project_id and a.status = 'PENDING' limit 1000) w),
+                where a.project_id = v_oldest.project_id and a.status = 'PENDING'
+                  and a.detail -> 'approver' is null limit 1000) w),
             'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
             'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
             'is_from_outside', devart.approval_trust(v_oldest) = 'external'), v_oldest.project_id);

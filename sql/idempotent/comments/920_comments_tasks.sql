@@ -8,10 +8,10 @@ comment on function devart.create_task is
     'Creates a task and returns its row. Without a priority it inherits its parent''s, or is '
     'MEDIUM. timeout_seconds limits each attempt. The same idempotency_key returns the first '
     'task, or raises 23505 if the other arguments differ. At most concurrency_limit tasks with '
-    'the same concurrency_key run at once.';
+    'the same concurrency_key run at once. files are the ids that upload_file returned.';
 comment on function devart.create_tasks is
     'Creates tasks from a JSON array and returns their ids in order. Each element takes the '
-    'arguments of create_task, except depends_on and needs_approval.';
+    'arguments of create_task, except depends_on, needs_approval, budget_usd and files.';
 comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
@@ -56,7 +56,8 @@ comment on function devart.why is
     'Explains why a task is not done: a sentence, since and until when, and who or what can move '
     'it on.';
 comment on function devart.waits_for is
-    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children`.';
+    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children` '
+    'or `question`.';
 comment on function devart.stuck_tasks is
     'Returns the rows of the view devart.stuck.';
 comment on function devart.trust_task is

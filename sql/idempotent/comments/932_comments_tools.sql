@@ -5,7 +5,8 @@ comment on function devart.begin_tool_call is
     'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
     'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
-    'many seconds before the task is suspended.';
+    'many seconds before the task is suspended. With the approver customer, the customer confirms '
+    'the call instead of a user.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';

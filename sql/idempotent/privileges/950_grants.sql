@@ -70,7 +70,7 @@ grant select on
 grant insert (title, description, priority, payload, parent_task_id, service_id,
               required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
               traceparent, timeout_seconds, needs_approval, request_digest, status, project_id,
-              concurrency_key, concurrency_limit)
+              concurrency_key, concurrency_limit, customer, conversation)
     on devart.tasks to authenticated, devart_agent;
 -- Not run_at: it decides the status, whose history only update_task and its like may write.
 grant update (title, description, priority, payload, service_id, required_capabilities,
@@ -92,7 +92,7 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[]),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -100,7 +100,7 @@ grant execute on function
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust, timestamptz, timestamptz, text),
+        devart.task_trust, timestamptz, timestamptz, text, text, text),
     devart.find_agents(devart.agent_status, uuid, int),
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),
@@ -150,7 +150,7 @@ grant execute on function
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
-    devart.trigger_workflow(uuid, jsonb, text), devart.check_workflow_completion(uuid),
+    devart.trigger_workflow(uuid, jsonb, text, text), devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
@@ -375,6 +375,20 @@ grant execute on function devart_private.refuse_title() to devart_realtime;
 grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
+    to authenticator;
+
+-- Applications: streams, questions, conversations, files and access tokens
+grant execute on function
+    devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
+    devart.read_task_file
+    to authenticated, devart_agent;
+grant execute on function devart.create_access_token, devart.answer_question to authenticated;
+grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history
+    to devart_agent;
+grant execute on function
+    devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
+    devart_private.output_by_token, devart_private.read_file_by_token,
+    devart_private.answer_by_token, devart_private.cancel_by_token
     to authenticator;
 
 -- Models and their calls

@@ -101,6 +101,9 @@ declare
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
+    if p_decision ? 'approver' then
+        v_request := devart_private.for_customer(v_request);
+    end if;
     if v_runs = '{}' then
         return v_request;
     end if;
@@ -124,7 +127,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and a.key = coalesce(p_key, a.key);
+      and (p_key is null or a.key in (p_key, p_key || ':customer'));
 end
 $$;
 
@@ -173,7 +176,7 @@ begin
     -- A task has one pending request at a time: this call's, or that of a parallel call.
     select a.* into v_request from devart.approvals a
     where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key = v_key or (a.detail -> 'attempt')::int = p_call.attempt)
+      and (a.key in (v_key, v_key || ':customer') or (a.detail -> 'attempt')::int = p_call.attempt)
       and devart_private.is_same_life(p_call.task_id, a.created_at);
     if found then
         v_until := v_request.detail ->> 'waits_until';

@@ -145,7 +145,11 @@ begin
         'task', json_build_object(
             'id', v_task.id, 'title', v_task.title, 'description', v_task.description,
             'payload', v_task.payload, 'status', v_task.status, 'result', v_task.result,
-            'required_capabilities', v_task.required_capabilities),
+            'required_capabilities', v_task.required_capabilities, 'customer', v_task.customer,
+            'conversation', v_task.conversation),
+        'history', array(
+            select to_jsonb(e) - 'turn' from devart_private.earlier_turns(v_task.id, null, null) e),
+        'files', devart_private.files_of(v_task.id, 'input'),
         'model_calls', v_calls,
         'tool_calls', array(
             select json_build_object(

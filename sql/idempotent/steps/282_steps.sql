@@ -12,6 +12,7 @@ begin
     delete from devart.tool_calls c where c.task_id = old.id;
     delete from devart_private.replay_attempts a where a.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
+    perform devart_private.delete_task_content(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
     return null;

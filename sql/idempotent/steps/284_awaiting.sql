@@ -449,8 +449,11 @@ $$;
 create or replace function devart_private.end_these_waits(p_ids uuid[])
 returns int language sql
 set search_path = pg_catalog, pg_temp as $$
-    select count(*) filter (where devart_private.wake_task(w.task_id, case w.kind
-        when 'time' then jsonb_build_object('reason', 'time', 'at', w.expires_at)
+    select count(*) filter (where devart_private.wake_task(w.task_id, case
+        when w.question_id is not null then jsonb_build_object(
+            'reason', 'expired', 'of', 'question', 'payload', null, 'question_id', w.question_id,
+            'text', w.question)
+        when w.kind = 'time' then jsonb_build_object('reason', 'time', 'at', w.expires_at)
         else jsonb_build_object(
             'reason', 'expired', 'of', w.kind, 'payload', w.otherwise) end))::int
     from devart.task_waits w where w.task_id = any (p_ids)

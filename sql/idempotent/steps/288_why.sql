@@ -248,6 +248,8 @@ set search_path = pg_catalog, pg_temp as $$
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
             when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
+            when a.detail ? 'approver' then format(
+                'Waiting for the customer to confirm a call of %s.', a.detail ->> 'tool')
             when a.detail ? 'tool' then format(
                 'Waiting for approval to call the tool %s.', a.detail ->> 'tool')
             when a.subject = 'step' then format(
@@ -295,14 +297,16 @@ set search_path = pg_catalog, pg_temp as $$
                       where t.parent_task_id = p_task.id
                         and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
                       order by t.id limit 10) c))
-            else '[]' end || '[{"kind": "time"}]',
+            else case when w.question_id is null then '[]' else '[{"kind": "people"}]' end::jsonb
+            end || '[{"kind": "time"}]',
         'why', format(case w.kind
             when 'event' then 'Waiting for the event %1$s%2$s, until %3$s.'
             when 'children' then 'Waiting for its child tasks, until %3$s.' || case
                 when devart_private.waits_for_itself(p_task.id)
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
-            else 'Sleeping until %3$s.' end,
+            else case when w.question_id is null then 'Sleeping until %3$s.'
+                else 'Waiting for the answer to its question, until %3$s.' end end,
             w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
@@ -349,7 +353,9 @@ begin
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING' then devart_private.why_waiting(v_task)
         else devart_private.why_ended(v_task) end;
-    if v_task.concurrency_key is not null
+    if v_task.conversation is not null then
+        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
+    elsif v_task.concurrency_key is not null
        and v_task.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then
         v_why := v_why || devart_private.why_concurrency(v_task);
     end if;
@@ -412,7 +418,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- For lists: whom or what a task waits for that is AWAITING_APPROVAL or WAITING, in a word: people,
--- money, event, time or children. Null for an agent that may not see the task.
+-- money, event, time, children or question. Null for an agent that may not see the task.
 create or replace function devart.waits_for(task_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -420,13 +426,22 @@ begin
     if not devart_private.may_see_task(waits_for.task_id) then
         -- A task that the same statement created is not visible yet, and can only await approval.
         return case when devart_private.sees_project(devart.current_project()) then 'people' end;
-    elsif exists (
-        select from devart_private.budget_waits w where w.task_id = waits_for.task_id
-    ) then
+    end if;
+    return devart_private.awaited_by(waits_for.task_id);
+end
+$$;
+
+create or replace function devart_private.awaited_by(p_task_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from devart_private.budget_waits w where w.task_id = p_task_id) then
         return 'money';
+    elsif devart_private.open_question(p_task_id) is not null then
+        return 'question';
     end if;
     return coalesce((
         select w.kind from devart.task_waits w
-        where w.task_id = waits_for.task_id and w.kind <> 'approval')::text, 'people');
+        where w.task_id = p_task_id and w.kind <> 'approval')::text, 'people');
 end
 $$;

@@ -16,13 +16,18 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
     run_at timestamptz, max_retries int, estimated_cost_usd numeric, depends_on uuid[],
     needs_approval boolean,
     traceparent text, idempotency_key text, timeout_seconds int,
-    concurrency_key text default null, concurrency_limit int default null
+    concurrency_key text default null, concurrency_limit int default null,
+    customer text default null, conversation text default null, budget_usd numeric default null,
+    files uuid[] default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -36,7 +41,9 @@ begin
         max_retries => max_retries, estimated_cost_usd => estimated_cost_usd,
         depends_on => depends_on, needs_approval => needs_approval, traceparent => traceparent,
         idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
-        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit);
+        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
+        customer => customer, conversation => conversation, budget_usd => budget_usd,
+        files => files);
 end
 $$;
 

@@ -99,7 +99,11 @@ declare
     v_is_full boolean;
     v_moved int := 0;
     v_next record;
+    v_turn uuid := devart_private.current_turn(p_key_id);
 begin
+    if v_turn is not null then
+        return devart_private.offer_turn(p_key_id, v_turn);
+    end if;
     -- A shortcut for the most common case: an idle key with one slot and one lane.
     select q.task_id, q.concurrency_limit, q.concurrency_limit = 1 and not exists (
             select from devart_private.key_queue o

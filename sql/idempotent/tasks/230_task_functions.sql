@@ -11,6 +11,9 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
@@ -41,7 +44,11 @@ create or replace function devart.create_task(
     traceparent text default null,
     timeout_seconds int default null,
     concurrency_key text default null,
-    concurrency_limit int default null
+    concurrency_limit int default null,
+    customer text default null,
+    conversation text default null,
+    budget_usd numeric default null,
+    files uuid[] default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -59,6 +66,16 @@ begin
             create_task.parent_task_id, create_task.service_id, create_task.required_capabilities,
             create_task.run_at, create_task.max_retries, create_task.estimated_cost_usd,
             create_task.depends_on, create_task.needs_approval, create_task.timeout_seconds);
+        if pg_catalog.num_nonnulls(
+            create_task.customer, create_task.conversation, create_task.budget_usd,
+            create_task.files[1]) operator(pg_catalog.>) 0
+        then
+            v_digest := pg_catalog.sha256(v_digest operator(pg_catalog.||) pg_catalog.convert_to(
+                pg_catalog.jsonb_build_array(
+                    create_task.customer, create_task.conversation,
+                    pg_catalog.trim_scale(create_task.budget_usd),
+                    coalesce(create_task.files, '{}'))::text, 'UTF8'));
+        end if;
         -- With a token for one task a program takes none of its agent's keys.
         v_key := coalesce(
             devart.my_task_id()::text operator(pg_catalog.||) ':' operator(pg_catalog.||) case
@@ -77,7 +94,8 @@ begin
         insert into devart.tasks as t (
             title, description, priority, payload, parent_task_id, service_id,
             required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit, status
+            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit,
+            customer, conversation, status
         ) values (
             create_task.title, create_task.description, create_task.priority,
             coalesce(create_task.payload, '{}'), create_task.parent_task_id,
@@ -86,6 +104,7 @@ begin
             create_task.estimated_cost_usd, v_key, create_task.traceparent,
             create_task.timeout_seconds, v_digest,
             create_task.concurrency_key, create_task.concurrency_limit,
+            create_task.customer, create_task.conversation,
             case
                 when create_task.needs_approval then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
@@ -117,7 +136,7 @@ begin
            and v_task.request_digest is null
            or v_task.request_digest operator(pg_catalog.<>) v_digest
            -- Arrays compare nulls as equal.
-           or array[v_task.concurrency_key] operator(pg_catalog.<>)
+           or v_task.conversation is null and array[v_task.concurrency_key] operator(pg_catalog.<>)
                array[create_task.concurrency_key]
            or coalesce(v_task.concurrency_limit, 1) operator(pg_catalog.<>)
                coalesce(create_task.concurrency_limit, 1) then
@@ -125,6 +144,10 @@ begin
                 using errcode = '23505', detail = '{"field": "idempotency_key"}';
         end if;
         return v_task;
+    end if;
+    if create_task.budget_usd is not null or create_task.files is not null then
+        perform devart.equip_new_task(
+            (v_created.task).id, create_task.budget_usd, create_task.files);
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- By id, as whoever ends several of them locks them.
@@ -178,8 +201,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Creates many tasks in one statement; each element has the arguments of create_task but
--- depends_on and needs_approval. Returns their ids in the order given; for an idempotency_key that
--- is known already, also from the same batch, that of the task that it made.
+-- depends_on, needs_approval, budget_usd and files. Returns their ids in the order given; for an
+-- idempotency_key that is known already, also from the same batch, that of its task.
 -- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)
 returns setof uuid language plpgsql
@@ -188,7 +211,8 @@ declare
     v_members constant text[] := array[
         'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
         'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
-        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit'];
+        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit', 'customer',
+        'conversation'];
     v_problem text;
     v_task record;
     v_ids uuid[];
@@ -239,7 +263,8 @@ begin
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
                         idempotency_key text, traceparent text, timeout_seconds int,
-                        concurrency_key text, concurrency_limit int
+                        concurrency_key text, concurrency_limit int, customer text,
+                        conversation text
                     )) with ordinality r
                     order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
@@ -251,7 +276,8 @@ begin
                         traceparent => v_task.traceparent,
                         timeout_seconds => v_task.timeout_seconds,
                         concurrency_key => v_task.concurrency_key,
-                        concurrency_limit => v_task.concurrency_limit) c);
+                        concurrency_limit => v_task.concurrency_limit, customer => v_task.customer,
+                        conversation => v_task.conversation) c);
                 end loop;
                 exit;
             -- Another batch has the same keys in another order. This one gives way and goes by
@@ -270,19 +296,19 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
         run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds,
-        concurrency_key, concurrency_limit, project_id
+        concurrency_key, concurrency_limit, customer, conversation, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds, n.concurrency_key, n.concurrency_limit,
+        n.timeout_seconds, n.concurrency_key, n.concurrency_limit, n.customer, n.conversation,
         (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
         max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int,
-        concurrency_key text, concurrency_limit int
+        concurrency_key text, concurrency_limit int, customer text, conversation text
     )
     returning t.id;
 end

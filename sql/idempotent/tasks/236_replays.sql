@@ -38,14 +38,15 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer
     )
     select
         o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
         coalesce(p_capabilities, o.required_capabilities), o.max_retries,
         o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
-        o.project_id, o.concurrency_key, o.concurrency_limit
+        o.project_id, case when o.conversation is null then o.concurrency_key end,
+        case when o.conversation is null then o.concurrency_limit end, o.customer
     from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
@@ -55,6 +56,7 @@ begin
         return devart_private.earlier_replay(
             p_task_id, p_key, v_digest);
     end if;
+    perform devart_private.copy_task_content(p_task_id, v_task.id);
     v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)

@@ -234,7 +234,10 @@ drop function if exists
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust);
+        devart.task_trust),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust, timestamptz, timestamptz, text);
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
 -- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
@@ -253,7 +256,9 @@ create or replace function devart.find_tasks(
     trust devart.task_trust default null,
     since timestamptz default null,
     until timestamptz default null,
-    event text default 'created'
+    event text default 'created',
+    customer text default null,
+    conversation text default null
 )
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_mergejoin = off
@@ -273,11 +278,14 @@ declare
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
         't.workflow_run_id = ' || quote_literal(find_tasks.workflow_run_id),
         't.trust = ' || quote_literal(find_tasks.trust),
+        't.customer = ' || quote_literal(find_tasks.customer),
+        't.conversation = ' || quote_literal(find_tasks.conversation),
         devart_private.task_time_condition(find_tasks.event, find_tasks.since, find_tasks.until),
         case find_tasks.flagged when true then 't.is_flagged' when false then 'not t.is_flagged' end
     ], null);
     v_own text := '(t.agent_id = ' || quote_literal(v_me)
         || ' or t.parent_task_id is not null and t.created_by = ' || quote_literal(v_me) || ')';
+    v_by_customer boolean := num_nonnulls(find_tasks.customer, find_tasks.conversation) > 0;
     v_condition text;
     v_words text := find_tasks.q;
     v_queries text[];
@@ -291,7 +299,7 @@ begin
         return;
     end if;
     v_condition := coalesce(nullif(array_to_string(v_filters, ' and '), ''), 'true');
-    if v_only_task is not null
+    if v_only_task is not null or v_by_customer
        or v_words is not null and (v_me is not null or v_filters <> '{}')
            and devart_private.is_common(v_words, concat_ws(' and ', v_own, v_condition)) then
         v_condition := v_condition || coalesce(' and t.title ilike ' || quote_literal(
@@ -306,6 +314,10 @@ begin
             devart_private.newest_tasks(
                 format('t.parent_task_id = %L and %s', v_only_task, v_condition),
                 find_tasks.before, find_tasks.max_rows)];
+    elsif v_by_customer then
+        v_queries := array[devart_private.newest_tasks_of_customer(
+            find_tasks.customer, find_tasks.conversation, concat_ws(' and ', v_own, v_condition),
+            find_tasks.before, find_tasks.max_rows)];
     elsif v_me is not null and v_words is null and find_tasks.flagged is not true then
         v_queries := devart_private.newest_tasks_for(
             v_me, find_tasks.status, find_tasks.priority, find_tasks.trust, v_condition,

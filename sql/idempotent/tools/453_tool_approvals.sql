@@ -48,6 +48,22 @@ begin
 end
 $$;
 
+create or replace function devart_private.reject_tool_call(
+    p_call devart.tool_calls, p_approval devart.approvals
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.approval_id := p_approval.id;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+        case p_approval.decision
+            when 'expire' then 'The tool %s did not run: the approval request expired.'
+            when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
+            else 'The tool %s did not run. The approver rejected the call: %s' end,
+        p_call.tool, p_approval.note));
+end
+$$;
+
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
 -- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
 -- needs approval. p_options: as for decide_tool_call.
@@ -89,13 +105,7 @@ begin
         end if;
     end if;
     if v_approval.status <> 'APPROVED' then
-        p_call.approval_id := v_approval.id;
-        return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
-            case v_approval.decision
-                when 'expire' then 'The tool %s did not run: the approval request expired.'
-                when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
-                else 'The tool %s did not run. The approver rejected the call: %s' end,
-            p_call.tool, v_approval.note));
+        return devart_private.reject_tool_call(p_call, v_approval);
     end if;
     if v_approval.id is null or v_approval.consumed_at is not null then
         if not v_is_needed then

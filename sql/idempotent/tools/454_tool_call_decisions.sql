@@ -139,7 +139,7 @@ begin
         p_call.effect := 'once';
         update devart.approvals a
         set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
-        where a.id = p_call.approval_id;
+        where a.id in (p_call.approval_id, (p_decision ->> 'confirmation_id')::uuid);
     end if;
     if p_call.task_id is not null then
         perform devart_private.write_tool_step(p_call, 'RUNNING');

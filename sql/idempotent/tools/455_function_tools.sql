@@ -28,15 +28,17 @@ $$;
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null
+    replayed_steps text[] default null, approver text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int
+    task_occurrence int, streamed boolean
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -58,6 +60,9 @@ begin
         perform devart_private.refuse_argument('effect', 'must be pure, idempotent or once');
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
+    elsif approver <> 'customer' or approver is not null and not approval then
+        perform devart_private.refuse_argument(
+            'approver', 'must be customer, and requires approval');
     elsif wait not between 0 and 86400 then
         perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
     elsif not replay and (approval or effect = 'once') then
@@ -83,8 +88,12 @@ begin
     end if;
     v_call.effect := case when approval then 'once' else effect end;
 
-    v_decision := devart_private.decide_tool_call(v_call, approval, jsonb_build_object(
-        'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    v_decision := devart_private.decide_tool_call(
+        v_call, approval and approver is null,
+        jsonb_build_object('replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    if approver is not null then
+        v_decision := devart_private.require_confirmation(v_call, v_decision);
+    end if;
     if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
@@ -98,7 +107,9 @@ begin
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
     end if;
-    return query select d.*, v_call.occurrence from jsonb_to_record(v_decision)
+    return query select d.*, v_call.occurrence,
+        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
+    from jsonb_to_record(v_decision)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
 $$;

@@ -80,13 +80,16 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority, project_id)
+            forked_from, schedule_id, trust, repository, priority, project_id, customer)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
-            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id)
+            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
+            coalesce(p_as ->> 'customer', (
+                select o.customer from devart.workflow_runs o
+                where o.id = (p_as ->> 'forked_from')::uuid)))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -128,8 +131,10 @@ $$;
 -- Starts a run of a workflow: checks the variables, fills their defaults in and makes the first
 -- tasks. The same idempotency_key from the same caller gives the first run. Returns its id.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
+drop function if exists devart.trigger_workflow(uuid, jsonb, text);
 create or replace function devart.trigger_workflow(
-    workflow_id uuid, variables jsonb default '{}', idempotency_key text default null
+    workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
+    customer text default null
 )
 returns uuid language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -145,9 +150,11 @@ begin
             'workflow_id', format('No workflow has the id %s.', trigger_workflow.workflow_id),
             'P0002');
     end if;
+    perform devart_private.check_length('customer', trigger_workflow.customer, 200);
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
-        trigger_workflow.idempotency_key, devart.my_id());
+        trigger_workflow.idempotency_key, devart.my_id(),
+        jsonb_strip_nulls(jsonb_build_object('customer', trigger_workflow.customer)));
     if v_started.is_new then
         perform devart_private.begin_run(v_started.run);
     end if;

@@ -18,6 +18,7 @@ use crate::state::AppState;
 pub const AGENT_KEY: &str = "x-agent-key";
 pub const SERVICE_KEY: &str = "x-service-key";
 pub const PROJECT: &str = "x-devart-project";
+pub const ACCESS_TOKEN_PREFIX: &str = "dvb_";
 
 /// An authenticated request's way to the database.
 pub struct Session {
@@ -105,6 +106,15 @@ impl Session {
     /// From now on the request waits, and no longer counts among those under way.
     pub fn leave_turn(&mut self) {
         self.turns.clear();
+    }
+
+    /// Counts the request among the caller's long ones from now on.
+    ///
+    /// # Errors
+    /// 429 when it has too many.
+    pub async fn last(&mut self, state: &AppState) -> ApiResult<KeyedPermit> {
+        self.leave_turn();
+        state.limits.lasting.take(self.identity.id()).await
     }
 
     /// The key that the caller showed itself; none for a token, also for one made from a key.
@@ -200,6 +210,10 @@ async fn by_service_key(key: &str, state: &AppState) -> ApiResult<Session> {
 async fn by_token(token: &str, state: &AppState) -> ApiResult<Session> {
     if token.split('_').next() == Some(task_token::PREFIX) {
         return by_task_token(token, state).await;
+    }
+    if token.starts_with(ACCESS_TOKEN_PREFIX) {
+        let detail = "an access token can only follow, answer and cancel its task";
+        return Err(ApiError::unauthenticated(detail));
     }
     let (identity, caller) = state.tokens.verify(token).await?;
     let pool = match &identity {

@@ -104,7 +104,7 @@ pub async fn inbox(
         "select ",
         approval_columns!(),
         ", item_id, kind, title, why, since, votes, decisions, objection,
-         item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers
+         item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers, question
          from devart.inbox(after => "
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
@@ -119,7 +119,7 @@ pub async fn inbox(
         .push(
             ") as i (
                  item_id, kind, title, why, since, votes, decisions, objection, item_trust,
-                 item_cost_usd, snoozed_until, lacks_approvers)
+                 item_cost_usd, snoozed_until, lacks_approvers, question)
              left join devart.approvals a on id = item_id and kind = 'approval' where true",
         );
     page(db, query, filter.cursor, limit).await

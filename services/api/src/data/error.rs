@@ -92,6 +92,9 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
                 None => error,
             }
         }
+        "28000" if subject.argument.as_deref() == Some("token_expiry") => {
+            ApiError::new(StatusCode::UNAUTHORIZED, "token_expired", message)
+        }
         // Without our own words it is a login of ours that was refused.
         "28000" if own.is_some() => ApiError::unauthenticated(message),
         // With our own words there are too many of something.

@@ -88,12 +88,14 @@ pub async fn trigger(
     db: &mut PgConnection,
     workflow_id: Uuid,
     variables: &TaskJson,
+    customer: Option<&str>,
     key: Option<&str>,
 ) -> sqlx::Result<Run> {
-    let id = sqlx::query_scalar("select devart.trigger_workflow($1, $2, $3)")
+    let id = sqlx::query_scalar("select devart.trigger_workflow($1, $2, $3, $4)")
         .bind(workflow_id)
         .bind(variables.argument())
         .bind(key)
+        .bind(customer)
         .fetch_one(&mut *db)
         .await?;
     get(db, id).await

@@ -22,7 +22,8 @@ macro_rules! step_columns {
 }
 
 const BEGIN: &str = "
-    select $3::uuid as task_id, $5::text as key, status, result, tries, cost_usd, approval_id
+    select $3::uuid as task_id, $5::text as key, status, result, tries, cost_usd, approval_id,
+        status = 'DONE' and devart_private.has_streamed($3, $5) as streamed
     from devart_private.begin_step_json_as(
         $1, $2, task_id => $3, lease_token => $4, key => $5, effect => $6)";
 

@@ -32,7 +32,7 @@ macro_rules! task_columns {
             " as result, attempt, retry_count, max_retries, last_error, run_at, wake,
              lease_expires_at, timeout_seconds, estimated_cost_usd, is_flagged, traceparent,
              created_by, created_at, claimed_at, finished_at, trust::text as trust, repository,
-             replay_of, concurrency_key, concurrency_limit,
+             replay_of, concurrency_key, concurrency_limit, customer, conversation,
              case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
             $waits_for,
             " end as waits_for"
@@ -49,7 +49,8 @@ const CREATE: &str = concat!(
         parent_task_id => $7, service_id => $8, required_capabilities => $9, run_at => $10,
         max_retries => $11, estimated_cost_usd => $12, depends_on => $13, needs_approval => $14,
         traceparent => $15, idempotency_key => $16, timeout_seconds => $17,
-        concurrency_key => $18, concurrency_limit => $19)"
+        concurrency_key => $18, concurrency_limit => $19, customer => $20, conversation => $21,
+        budget_usd => $22, files => $23)"
 );
 
 const UPDATE: &str = concat!(
@@ -135,6 +136,10 @@ pub async fn create(db: AsCaller<'_>, task: &NewTask) -> sqlx::Result<Task> {
         .bind(task.timeout_seconds)
         .bind(&task.concurrency_key)
         .bind(task.concurrency_limit)
+        .bind(&task.customer)
+        .bind(&task.conversation)
+        .bind(task.budget_usd)
+        .bind(&task.files)
         .fetch_one(db.connection)
         .await
 }
@@ -187,6 +192,10 @@ fn matching(filter: &TaskFilter, limit: Limit) -> QueryBuilder<Postgres> {
         .push_bind(filter.until)
         .push(", event => ")
         .push_bind(filter.event.clone())
+        .push(", customer => ")
+        .push_bind(filter.customer.clone())
+        .push(", conversation => ")
+        .push_bind(filter.conversation.clone())
         .push(", before => ")
         .push_bind(filter.cursor)
         .push(", max_rows => ")

@@ -28,10 +28,7 @@ const LIST: &str = select_calls!(
     "substr(o.arguments, 1, 4000) as arguments, substr(o.result, 1, 4000) as result,
      concat(substr(o.arguments, 4001, 1), substr(o.result, 4001, 1)) <> '' as truncated"
 );
-const GET: &str = concat!(
-    select_calls!("o.arguments, o.result, false as truncated"),
-    " where id = $1"
-);
+const GET: &str = select_calls!("o.arguments, o.result, false as truncated");
 
 impl Listed for ToolCall {
     type Place = Uuid;
@@ -47,7 +44,7 @@ pub async fn list(
     filter: &ToolCallFilter,
     limit: Limit,
 ) -> sqlx::Result<Page<ToolCall>> {
-    let mut query = QueryBuilder::<Postgres>::new(LIST);
+    let mut query = with_approvers(db, LIST).await?;
     match filter.task_id {
         Some(task_id) => query.push(" where task_id = ").push_bind(task_id),
         None => query.push(" where true"),
@@ -58,7 +55,25 @@ pub async fn list(
 }
 
 pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<ToolCall>> {
-    sqlx::query_as(GET).bind(id).fetch_optional(db).await
+    let mut query = with_approvers(db, GET).await?;
+    query.push(" where id = ").push_bind(id);
+    query.build_query_as().fetch_optional(db).await
+}
+
+/// Agents may not read approvals, and get the calls alone.
+async fn with_approvers(
+    db: &mut PgConnection,
+    calls: &str,
+) -> sqlx::Result<QueryBuilder<Postgres>> {
+    let may_read = sqlx::query_scalar("select has_table_privilege('devart.approvals', 'select')");
+    Ok(QueryBuilder::new(match may_read.fetch_one(db).await? {
+        false => calls.to_owned(),
+        true => format!(
+            "select * from ({calls}) k left join lateral (
+                 select detail ->> 'approver' as approver, detail ->> 'decided_by' as decided_by
+                 from devart.approvals a where a.id = k.approval_id limit 1) d on true"
+        ),
+    }))
 }
 
 pub async fn begin(
@@ -67,7 +82,7 @@ pub async fn begin(
     call: &NewToolCall,
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
-        "select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)",
+        "select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -80,6 +95,7 @@ pub async fn begin(
     .bind(call.replay)
     .bind(&call.within)
     .bind(&call.replayed_steps)
+    .bind(&call.approver)
     .fetch_one(db)
     .await
 }

@@ -41,6 +41,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
             HeaderName::from_static("x-devart-project"),
             HeaderName::from_static("x-request-id"),
             HeaderName::from_static("idempotency-key"),
+            HeaderName::from_static("last-event-id"),
             // Sent by supabase-js.
             HeaderName::from_static("apikey"),
             HeaderName::from_static("x-client-info"),

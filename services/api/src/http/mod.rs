@@ -14,6 +14,8 @@ pub mod schema_guard;
 pub mod security_headers;
 pub mod service_name;
 pub mod sign_in_body;
+pub mod task_change;
 pub mod timeout;
+pub mod token_cors;
 pub mod trace_context;
 pub mod url;

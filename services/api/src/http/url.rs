@@ -17,6 +17,12 @@ pub struct HoldId(pub Uuid);
 /// The `{call_id}` of a path.
 pub struct CallId(pub Uuid);
 
+/// The `{file_id}` of a path.
+pub struct FileId(pub Uuid);
+
+/// The `{question_id}` of a path.
+pub struct QuestionId(pub Uuid);
+
 /// The `{charge_id}` of a path.
 pub struct ChargeId(pub Uuid);
 
@@ -60,6 +66,22 @@ impl<S: Send + Sync> FromRequestParts<S> for CallId {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
         named_id(parts, state, "call_id").await.map(Self)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for FileId {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
+        named_id(parts, state, "file_id").await.map(Self)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for QuestionId {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> ApiResult<Self> {
+        named_id(parts, state, "question_id").await.map(Self)
     }
 }
 

@@ -4,6 +4,7 @@ use devart_core::status;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 use sqlx::postgres::PgRow;
+use sqlx::types::Json;
 use sqlx::{FromRow, Row};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
@@ -11,6 +12,7 @@ use uuid::Uuid;
 use super::Validate;
 use super::action::Action;
 use super::label::Label;
+use super::question::Question;
 use super::scalar::{Timestamp, Usd};
 use super::service_account::AppRole;
 use super::task::Trust;
@@ -78,8 +80,8 @@ pub struct InboxItem {
     /// Of the approval, task, run, schedule or stop.
     pub id: Uuid,
     /// `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
-    /// `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
-    /// will advance it).
+    /// `starved` (no live agent can claim the task); `stuck` (the task is overdue and nothing will
+    /// advance it); or `question`.
     pub kind: String,
     /// Of the task that it is about; the workflow's or schedule's name.
     pub title: Option<String>,
@@ -90,6 +92,8 @@ pub struct InboxItem {
     pub trust: Option<Trust>,
     /// With `approval`, and only then.
     pub approval: Option<Approval>,
+    /// With `question`, and only then.
+    pub question: Option<Question>,
     /// The number of approvals so far.
     pub votes: i32,
     /// The decisions available to you.
@@ -117,6 +121,9 @@ impl FromRow<'_, PgRow> for InboxItem {
             since: row.try_get("since")?,
             trust: row.try_get("item_trust")?,
             approval: approval.transpose()?,
+            question: row
+                .try_get::<Option<Json<Question>>, _>("question")?
+                .map(|Json(it)| it),
             votes: row.try_get("votes")?,
             decisions: row.try_get("decisions")?,
             objection: row.try_get("objection")?,
@@ -138,6 +145,7 @@ pub enum InboxKind {
     Stop,
     Starved,
     Stuck,
+    Question,
 }
 
 /// A page of the inbox.
@@ -327,6 +335,7 @@ impl InboxKind {
             Self::Stop => "stop",
             Self::Starved => "starved",
             Self::Stuck => "stuck",
+            Self::Question => "question",
         }
     }
 }

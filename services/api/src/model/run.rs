@@ -97,6 +97,9 @@ pub struct NewRun {
     #[serde(default = "TaskJson::empty_object")]
     #[schema(value_type = Value, default = json!({}))]
     pub variables: TaskJson,
+    /// The customer of the run's tasks.
+    #[schema(min_length = 1, max_length = 200)]
+    pub customer: Option<String>,
 }
 
 /// Where a new run begins, with the results of an earlier one.

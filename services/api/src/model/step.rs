@@ -56,6 +56,9 @@ pub struct StepPermit {
     pub tries: i32,
     /// With DONE: what it cost, which is not to be paid again.
     pub cost_usd: Option<Usd>,
+    /// Present if the replayed original wrote to the task's stream. See `POST /api/streams`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub streamed: bool,
     /// With ASKED: the approval request.
     pub approval_id: Option<Uuid>,
 }
@@ -185,7 +188,7 @@ pub struct Wait {
     /// True: the agent has lost the task, which is requeued when the wait ends. False: the wait is
     /// over and the agent continues.
     pub waiting: bool,
-    /// Why it is over: `reason` is event, time, children, approval or expired.
+    /// Why it is over: `reason` is event, time, children, approval, answer or expired.
     pub outcome: Option<Value>,
 }
 

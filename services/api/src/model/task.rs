@@ -82,8 +82,12 @@ pub struct Task {
     pub concurrency_key: Option<String>,
     /// The most tasks of that key that run at once.
     pub concurrency_limit: Option<i32>,
-    /// Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
-    /// `children`.
+    /// The application's own id of the customer.
+    pub customer: Option<String>,
+    /// The conversation of which the task is a turn.
+    pub conversation: Option<String>,
+    /// Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
+    /// or `question`.
     pub waits_for: Option<String>,
 }
 
@@ -133,6 +137,17 @@ pub struct NewTask {
     /// The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
     #[schema(minimum = 1, maximum = 10000)]
     pub concurrency_limit: Option<i32>,
+    /// The application's own id of the customer. A child has its parent's.
+    #[schema(min_length = 1, max_length = 200)]
+    pub customer: Option<String>,
+    /// Tasks with the same conversation run one by one, in the order of creation. They must have the
+    /// same customer, and no parent or concurrency key.
+    #[schema(min_length = 1, max_length = 200)]
+    pub conversation: Option<String>,
+    /// The most that the task and its descendants may spend.
+    pub budget_usd: Option<Usd>,
+    /// Input files: ids from `POST /api/files`.
+    pub files: Option<Vec<Uuid>>,
     /// From the request's header.
     #[serde(skip)]
     pub idempotency_key: Option<String>,
@@ -201,6 +216,8 @@ pub struct TaskFilter {
     pub priority: Option<TaskPriority>,
     pub agent_id: Option<Uuid>,
     pub workflow_run_id: Option<Uuid>,
+    pub customer: Option<String>,
+    pub conversation: Option<String>,
     /// Filter by whether a task is flagged as a cost anomaly.
     pub flagged: Option<bool>,
     /// Filter by whether a task comes from untrusted input.
@@ -218,6 +235,15 @@ pub struct TaskFilter {
     pub limit: Option<u32>,
     /// `next_cursor` of the previous page.
     pub cursor: Option<Uuid>,
+}
+
+/// How long to wait for a task to end.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct TaskQuery {
+    /// Respond when the task has ended, or after this many seconds.
+    #[param(minimum = 0, maximum = 30, default = 0)]
+    pub wait_seconds: Option<u64>,
 }
 
 /// Why an untrusted task can be trusted.
@@ -268,11 +294,19 @@ impl TaskFilter {
             || self.priority.is_some()
             || self.agent_id.is_some()
             || self.workflow_run_id.is_some()
+            || self.customer.is_some()
+            || self.conversation.is_some()
             || self.flagged.is_some()
             || self.trust.is_some()
             || self.since.is_some()
             || self.until.is_some()
             || self.event.is_some()
+    }
+}
+
+impl TaskStatus {
+    pub fn has_ended(self) -> bool {
+        matches!(self.as_str(), "DONE" | "SKIPPED" | "FAILED" | "CANCELLED")
     }
 }
 

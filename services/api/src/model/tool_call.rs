@@ -30,6 +30,8 @@ pub struct NewToolCall {
     /// Whether a user must approve the call. Implies the effect `once`.
     #[serde(default)]
     pub approval: bool,
+    /// With `customer`, the task's customer approves the call, as a question.
+    pub approver: Option<String>,
     /// The seconds to wait in place for an approval. Any value, even 0, allows the verdict
     /// `pending`.
     #[schema(minimum = 0, maximum = 86400)]
@@ -61,6 +63,9 @@ pub struct ToolCallPermit {
     /// The call's number among the identical calls of all attempts.
     #[sqlx(rename = "task_occurrence")]
     pub occurrence: i32,
+    /// Present if the replayed original wrote to the task's stream. See `POST /api/streams`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub streamed: bool,
     /// The `extra` that was saved with a replayed outcome.
     pub extra: Option<String>,
 }
@@ -136,6 +141,12 @@ pub struct ToolCall {
     pub replayed: bool,
     pub replay_of: Option<Uuid>,
     pub approval_id: Option<Uuid>,
+    /// `customer` if the approval is the customer's confirmation. Null for agents.
+    #[sqlx(default)]
+    pub approver: Option<String>,
+    /// Who answered that confirmation: `customer`, `service:ID` or `user:ID`.
+    #[sqlx(default)]
+    pub decided_by: Option<String>,
     pub cost_usd: Option<Usd>,
     pub created_at: Timestamp,
     pub finished_at: Option<Timestamp>,

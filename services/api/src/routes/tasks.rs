@@ -1,5 +1,7 @@
 //! Tasks as people see and manage them.
 
+use std::time::Duration;
+
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
@@ -10,15 +12,16 @@ use utoipa_axum::routes;
 use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
-use crate::error::ApiResult;
+use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
+use crate::http::task_change::TaskChange;
 use crate::http::trace_context::Traceparent;
 use crate::http::url::{Id, UrlQuery};
 use crate::intake::body::NoBody;
 use crate::model::history::{HistoryQuery, TaskHistory};
 use crate::model::task::{
-    Cancellation, NewTask, OutsideActs, Task, TaskChanges, TaskFilter, TrustReason,
+    Cancellation, NewTask, OutsideActs, Task, TaskChanges, TaskFilter, TaskQuery, TrustReason,
 };
 use crate::openapi::Problems;
 use crate::state::AppState;
@@ -85,13 +88,33 @@ async fn list(
 
 /// Get a task
 #[utoipa::path(
-    get, path = "/api/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path)),
+    get, path = "/api/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path), TaskQuery),
     responses((status = 200, body = Task), Problems),
 )]
-async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Task>> {
-    Ok(Json(
-        data::tasks::get(&mut *session.begin().await?, id).await?,
-    ))
+async fn get(
+    State(state): State<AppState>,
+    mut session: Session,
+    Id(id): Id,
+    UrlQuery(query): UrlQuery<TaskQuery>,
+) -> ApiResult<Json<Task>> {
+    let seconds = query.wait_seconds.unwrap_or(0);
+    if seconds > 30 {
+        return Err(ApiError::invalid(
+            "wait_seconds",
+            "wait_seconds must be from 0 to 30",
+        ));
+    }
+    let task = data::tasks::get(&mut *session.begin().await?, id).await?;
+    if seconds == 0 || task.status.has_ended() {
+        return Ok(Json(task));
+    }
+    drop(task);
+    let _permit = session.last(&state).await?;
+    let ended = tokio::time::timeout(Duration::from_secs(seconds), state.task_watch.ended(id));
+    state.shutdown.run_until_cancelled(ended).await;
+    session.recheck().await?;
+    let mut db = session.begin().await?;
+    Ok(Json(data::tasks::get(&mut db, id).await?))
 }
 
 /// Get a task's history
@@ -152,14 +175,19 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Cancel a task
 ///
-/// Works on any unfinished task. Further requests from its agent are refused.
+/// Works on any unfinished task. Further requests from its agent are refused. Accepts the task's
+/// access token, which cannot give a reason and gets 204.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/cancel", tag = "tasks", params(("id" = Uuid, Path)),
-    request_body = Cancellation, responses((status = 200, body = Task), Problems),
+    request_body = Cancellation, responses((status = 200, body = Task), (status = 204), Problems),
 )]
-async fn cancel(Id(id): Id, change: Change<Cancellation>) -> ApiResult<Response> {
+async fn cancel(Id(id): Id, change: TaskChange<Cancellation>) -> ApiResult<Response> {
     change
-        .run(async |db, body| {
+        .run(async |db, body, token| {
+            if let Some(token) = token {
+                data::outputs::cancel(db, id, &token).await?;
+                return Ok(Reply::no_content());
+            }
             Reply::ok(&data::tasks::cancel(db, id, body.reason.as_deref()).await?)
         })
         .await

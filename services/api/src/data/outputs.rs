@@ -1,0 +1,51 @@
+//! What a task shows its customer, and access tokens.
+
+use std::time::Duration;
+
+use devart_kit::db::{self, OneTrip};
+use sqlx::types::Json;
+use sqlx::{PgConnection, PgPool};
+use uuid::Uuid;
+
+use crate::model::output::{TaskAccessToken, TaskOutput};
+
+pub async fn create_token(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    seconds: Option<i32>,
+) -> sqlx::Result<TaskAccessToken> {
+    sqlx::query_as("select $1 as task_id, * from devart.create_access_token($1, coalesce($2, 900))")
+        .bind(task_id)
+        .bind(seconds)
+        .fetch_one(db)
+        .await
+}
+
+/// How long the token stays valid.
+pub async fn check_token(pool: &PgPool, task_id: Uuid, token: &str) -> sqlx::Result<Duration> {
+    let seconds = db::retrying(pool, || {
+        sqlx::query_scalar("select devart_private.check_access_token($1, $2)")
+            .bind(task_id)
+            .bind(token)
+            .fetch_one(OneTrip::Alone(pool))
+    });
+    seconds.await.map(Duration::from_secs_f64)
+}
+
+pub async fn get(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    token: Option<&str>,
+) -> sqlx::Result<TaskOutput> {
+    let query = sqlx::query_scalar(match token {
+        Some(_) => "select devart_private.output_by_token($1, $2)",
+        None => "select devart.task_output($1)",
+    });
+    let Json(output) = query.bind(task_id).bind(token).fetch_one(db).await?;
+    Ok(output)
+}
+
+pub async fn cancel(db: &mut PgConnection, task_id: Uuid, token: &str) -> sqlx::Result<()> {
+    let query = sqlx::query("select devart_private.cancel_by_token($1, $2)");
+    query.bind(task_id).bind(token).execute(db).await.map(drop)
+}

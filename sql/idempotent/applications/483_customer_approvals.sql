@@ -1,0 +1,61 @@
+-- A customer's confirmation of a tool call. It is an approval with a key of its own, so it never
+-- replaces one that a user must give.
+
+create or replace function devart_private.for_customer(p_request devart.approvals)
+returns devart.approvals language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_request.key := p_request.key || ':customer';
+    p_request.quorum := 1;
+    p_request.detail := p_request.detail || '{"approver": "customer"}';
+    return p_request;
+end
+$$;
+
+-- Adds the customer's part to p_decision, the verdict on the call if it needed no confirmation.
+-- Users alone decide about a second run, and they decide first about a possible repetition.
+create or replace function devart_private.require_confirmation(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+begin
+    if p_decision ->> 'verdict' not in ('run', 'ask') or p_decision ?| '{effect,repeats}' then
+        return p_decision;
+    end if;
+    v_approval := devart_private.answer_to(
+        devart_private.for_customer(devart_private.tool_approval_request(p_call)));
+    if v_approval.id is null or v_approval.consumed_at is not null then
+        return '{"verdict": "ask", "approver": "customer"}';
+    elsif v_approval.status <> 'APPROVED' then
+        return devart_private.reject_tool_call(p_call, v_approval);
+    end if;
+    return jsonb_build_object('approval_id', v_approval.id, 'confirmation_id', v_approval.id)
+        || p_decision;
+end
+$$;
+
+-- The caller has locked the task, and found the approval open. Errors: 22023.
+create or replace function devart_private.decide_as_customer(p_id uuid, p_answer jsonb, p_by text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_yes boolean := p_answer = 'true';
+    v_approval devart.approvals;
+begin
+    if jsonb_typeof(p_answer) <> 'boolean' then
+        perform devart_private.refuse_argument('answer', 'must be true or false');
+    end if;
+    update devart.approvals a
+    set status = case when v_is_yes then 'APPROVED' else 'REJECTED' end::devart.approval_status,
+        decision = case when v_is_yes then 'approve' else 'reject' end, decided_at = now(),
+        note = case when not v_is_yes then 'The customer declined.' end,
+        usable_until = case when v_is_yes
+            then greatest(a.expires_at, now() + interval '1 hour') end,
+        detail = a.detail || jsonb_build_object('decided_by', p_by)
+    where a.id = p_id returning a.* into v_approval;
+    perform devart_private.wake_with_decision(v_approval);
+end
+$$;

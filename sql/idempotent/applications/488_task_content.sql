@@ -1,0 +1,61 @@
+-- What this folder adds to creating, copying and deleting a task.
+
+-- The part of create_task that needs the owner's rights. Errors: 22023, 42501.
+create or replace function devart.equip_new_task(task_id uuid, budget_usd numeric, files uuid[])
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not exists (
+        select from devart.tasks t
+        where t.id = task_id and t.created_at = now()
+          and (t.created_by = devart.my_id() or not devart_private.is_api_caller())
+    ) then
+        raise exception 'only the transaction that creates a task may do this'
+            using errcode = '42501';
+    end if;
+    if budget_usd is not null then
+        perform devart_private.give_task_budget(task_id, budget_usd);
+    end if;
+    if cardinality(files) > 0 then
+        perform devart_private.attach_files(task_id, files);
+    end if;
+end
+$$;
+
+-- Gives a fork or a repetition the input files and the history of its original.
+create or replace function devart_private.copy_task_content(p_from uuid, p_to uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_file devart_private.files;
+    v_original uuid;
+begin
+    insert into devart_private.conversation_turns (task_id, key_id, turn, is_copy, history_at)
+    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp())
+    from devart_private.conversation_turns c where c.task_id = p_from;
+    for v_file in
+        select f.* from devart_private.files f
+        where f.task_id = p_from and f.kind = 'input' for key share
+    loop
+        v_original := v_file.upload_id;
+        v_file.upload_id := devart.uuid_v7();
+        v_file.task_id := p_to;
+        insert into devart_private.files values (v_file.*);
+        insert into devart_private.file_parts (upload_id, start, content)
+        select v_file.upload_id, p.start, p.content from devart_private.file_parts p
+        where p.upload_id = v_original;
+    end loop;
+end
+$$;
+
+create or replace function devart_private.delete_task_content(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.customer_tasks c where c.task_id = p_task_id;
+    delete from devart_private.conversation_turns c where c.task_id = p_task_id;
+    delete from devart_private.files f where f.task_id = p_task_id;
+    perform devart_private.delete_stream(p_task_id);
+end
+$$;

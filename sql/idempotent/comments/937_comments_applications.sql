@@ -1,0 +1,35 @@
+-- Descriptions: Applications.
+
+comment on function devart.task_output is
+    'Returns what a customer may see of a task: status, open question, result and output files.';
+comment on function devart.create_access_token is
+    'Creates a token with which a browser follows, answers and cancels one task through the API.';
+comment on function devart.write_streams is
+    'Appends to the output streams of running tasks, as POST /api/streams does, except that each '
+    'chunk is a string of JSON text. Returns a code for each write: ok, lease_lost, too_large or '
+    'invalid_argument.';
+comment on function devart.ask_question is
+    'Suspends the task until its question is answered or expires, and returns null. The next '
+    'attempt gets the outcome. The answer must match the JSON Schema, or without one be a string.';
+comment on function devart.answer_question is
+    'Answers a task''s open question, or a customer''s confirmation with true or false.';
+comment on function devart.conversation_history is
+    'Returns the earlier successful turns of a running task''s conversation, newest first. They '
+    'are the same in every attempt.';
+comment on function devart.upload_file is
+    'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
+    'create_task. With more, it returns an upload_id to pass with the next part.';
+comment on function devart.task_files is 'Lists the input and output files of a task.';
+comment on function devart.read_task_file is
+    'Returns the next bytes of a file from the offset start, and none at its end.';
+comment on function devart.equip_new_task is
+    'Used by create_task to give a task its budget and input files in the same transaction.';
+
+comment on column devart.tasks.customer is
+    'The application''s own id of the customer. Children and copies inherit it.';
+comment on column devart.tasks.conversation is
+    'Tasks of a project with the same conversation run one by one, in the order of creation.';
+comment on column devart.workflow_runs.customer is 'The customer of the run''s tasks.';
+comment on column devart.task_waits.question_id is 'Set if an answer can end the wait.';
+comment on column devart.task_waits.question is 'The text of the question.';
+comment on column devart.task_waits.answer_schema is 'The JSON Schema of the answer.';
