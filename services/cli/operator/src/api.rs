@@ -143,6 +143,11 @@ impl Api {
         Ok((status, body.context("the response was interrupted")?))
     }
 
+    /// POST of a file. Returns the status and the body, also of a refusal.
+    pub async fn upload(&self, path: &str, content: Vec<u8>) -> Result<(u16, Value)> {
+        answer(self.request(Method::POST, path, None).body(content)).await
+    }
+
     /// Any request. Returns the status and the body, also of a refusal.
     pub async fn send(
         &self,

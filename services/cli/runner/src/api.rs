@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use devart_kit::http_client;
-use reqwest::{Client, Method};
+use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -80,15 +80,8 @@ impl Api {
 
     /// Sends a request, and repeats it with the same idempotency key while the API is unavailable.
     pub async fn change(&self, method: Method, path: &str, body: &Value) -> Result<Value, Failure> {
-        let (key, deadline) = (Some(Uuid::new_v4()), Instant::now() + RETRY_FOR);
-        loop {
-            match self.send(method.clone(), path, Some(body), key).await {
-                Err(failure) if failure.is_temporary() && Instant::now() < deadline => {
-                    sleep(Duration::from_secs(1)).await;
-                }
-                outcome => return outcome,
-            }
-        }
+        let key = Some(Uuid::new_v4());
+        retrying(|| self.send(method.clone(), path, Some(body), key)).await
     }
 
     /// Sends a request once. An empty response is null.
@@ -99,15 +92,27 @@ impl Api {
         body: Option<&Value>,
         idempotency_key: Option<Uuid>,
     ) -> Result<Value, Failure> {
-        let url = &self.url;
-        let mut request = self.client.request(method, format!("{url}{path}"));
-        request = request.header(self.key_header, &self.key);
+        let mut request = self.request(method, path);
         if let Some(body) = body {
             request = request.json(body);
         }
         if let Some(key) = idempotency_key {
             request = request.header("Idempotency-Key", key.to_string());
         }
+        match self.bytes(request).await?.as_slice() {
+            [] => Ok(Value::Null),
+            body => serde_json::from_slice(body).map_err(|_| self.refusal(StatusCode::OK, body)),
+        }
+    }
+
+    pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        let request = self.client.request(method, format!("{}{path}", self.url));
+        request.header(self.key_header, &self.key)
+    }
+
+    /// The body of a successful response.
+    pub async fn bytes(&self, request: RequestBuilder) -> Result<Vec<u8>, Failure> {
+        let url = &self.url;
         let unreachable = |error: reqwest::Error| Failure {
             status: None,
             code: String::new(),
@@ -119,19 +124,39 @@ impl Api {
         let response = request.send().await.map_err(unreachable)?;
         let status = response.status();
         let bytes = response.bytes().await.map_err(unreachable)?;
-        let body = serde_json::from_slice::<Value>(&bytes).ok();
-        if status.is_success() && (body.is_some() || bytes.is_empty()) {
-            return Ok(body.unwrap_or_default());
+        match status.is_success() {
+            true => Ok(bytes.into()),
+            false => Err(self.refusal(status, &bytes)),
         }
-        let problem = body.unwrap_or_default();
+    }
+
+    fn refusal(&self, status: StatusCode, body: &[u8]) -> Failure {
+        let url = &self.url;
+        let problem: Value = serde_json::from_slice(body).unwrap_or_default();
         let foreign = || format!("{url} responded {status}, but not as devart's API does");
-        Err(Failure {
+        Failure {
             status: Some(status.as_u16()),
             code: problem["code"].as_str().unwrap_or_default().to_owned(),
             detail: problem["detail"]
                 .as_str()
                 .map_or_else(foreign, str::to_owned),
-        })
+        }
+    }
+}
+
+/// Repeats a request while the API is unavailable.
+pub async fn retrying<T, F>(send: impl Fn() -> F) -> Result<T, Failure>
+where
+    F: Future<Output = Result<T, Failure>>,
+{
+    let deadline = Instant::now() + RETRY_FOR;
+    loop {
+        match send().await {
+            Err(failure) if failure.is_temporary() && Instant::now() < deadline => {
+                sleep(Duration::from_secs(1)).await;
+            }
+            outcome => return outcome,
+        }
     }
 }
 

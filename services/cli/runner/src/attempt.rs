@@ -15,6 +15,7 @@ use crate::api::{Api, Failure};
 use crate::cleanup;
 use crate::crashes::{self, Crashes};
 use crate::directory::{self, Directory};
+use crate::files;
 use crate::launch::{self, Launch};
 use crate::leases::{Interruption, Lease, Leases};
 use crate::options::Options;
@@ -148,6 +149,11 @@ impl Attempt<'_> {
         };
         let (result, errors) = (result.text(&secrets), errors.text(&secrets));
         if status.success() && self.confirms_success().await? {
+            let work = directory.path.join("work");
+            for problem in files::upload_outputs(self.api, self.lease, &work).await? {
+                warn!("task {}: {}", self.lease.task_id, one_line(&problem));
+                self.log(&problem).await;
+            }
             return Ok(Outcome::Completed(output::end_of(
                 &result,
                 RESULT_JSON_BYTES,

@@ -11,6 +11,7 @@ use tokio::process::Command;
 
 use crate::api::{Api, gateway_root};
 use crate::environment::{self, Variables};
+use crate::files;
 use crate::leases::Lease;
 use crate::preset::Servers;
 use crate::program::Program;
@@ -46,7 +47,8 @@ pub async fn prepare(
         true => CONTINUE,
         false => preset.prompt_prefix.as_str(),
     };
-    write_task(task, prefix, &task_file, &prompt_file)?;
+    let inputs = files::download_inputs(api, lease, &work).await?;
+    write_task(task, prefix, &inputs, &task_file, &prompt_file)?;
 
     let mut variables = credentials(api, program, lease).await?;
     let secrets = TOKENS
@@ -85,9 +87,18 @@ pub async fn prepare(
     })
 }
 
-fn write_task(task: &Value, prefix: &str, task_file: &Path, prompt_file: &Path) -> Result<()> {
+fn write_task(
+    task: &Value,
+    prefix: &str,
+    inputs: &[String],
+    task_file: &Path,
+    prompt_file: &Path,
+) -> Result<()> {
     let parts = ["title", "description"].map(|it| task[it].as_str().unwrap_or_default());
-    let prompt = format!("{prefix}{}\n", parts.join("\n\n").trim_end());
+    let mut prompt = format!("{prefix}{}\n", parts.join("\n\n").trim_end());
+    if !inputs.is_empty() {
+        prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
+    }
     fs::write(prompt_file, prompt)?;
     let mut task = task.clone();
     task.as_object_mut().and_then(|it| it.remove("lease_token"));

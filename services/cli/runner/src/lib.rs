@@ -6,6 +6,7 @@ mod cleanup;
 mod crashes;
 mod directory;
 mod environment;
+mod files;
 mod identity;
 mod launch;
 mod leases;

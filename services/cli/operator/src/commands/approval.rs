@@ -367,6 +367,7 @@ impl Trouble {
             "task" | "run" => "failed permanently",
             "schedule" => "has paused itself",
             "stop" => "is in force",
+            "question" => "is open; see `devart task answer`",
             _ => "is waiting for an agent with the required capabilities",
         };
         let kind = if self.kind == "starved" {

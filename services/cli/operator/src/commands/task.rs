@@ -1,6 +1,8 @@
 //! `devart task`: create, inspect, cancel and retry tasks.
 
+mod files;
 mod logs;
+mod question;
 mod record;
 
 use std::path::PathBuf;
@@ -9,6 +11,7 @@ use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use devart_common::text_file;
 use devart_core::status::{TaskPriority, TaskStatus};
+use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
 use crate::ids::GivenId;
@@ -48,6 +51,8 @@ const CONCURRENCY_FIELDS: &[Column] = &[
     ("concurrency limit", "concurrency_limit"),
 ];
 
+const CUSTOMER_FIELDS: &[Column] = &[("customer", "customer"), ("conversation", "conversation")];
+
 /// What can be done with tasks.
 #[derive(Debug, Subcommand)]
 pub enum Task {
@@ -77,6 +82,12 @@ pub enum Task {
     },
     /// Print a task's log
     Logs(logs::Logs),
+    /// List a task's input and output files
+    Files(files::Files),
+    /// Save one file of a task
+    Download(files::Download),
+    /// Show a task's open question, or answer it
+    Answer(question::Answer),
     /// Create a task that replays this one up to a model call, and print its id
     Fork(record::Fork),
     /// Write a task's model calls, tool calls and steps as JSON, for tests
@@ -129,6 +140,18 @@ pub struct Create {
         allow_negative_numbers = true
     )]
     concurrency_limit: Option<i32>,
+    /// Your application's id of the customer
+    #[arg(long, value_name = "ID")]
+    customer: Option<String>,
+    /// Tasks of the same conversation run one by one, and can read earlier results
+    #[arg(long, value_name = "ID", conflicts_with = "concurrency_key")]
+    conversation: Option<String>,
+    /// The most that the task and its children may spend
+    #[arg(long, value_name = "USD", allow_negative_numbers = true)]
+    budget: Option<Decimal>,
+    /// An input file of up to 25 MiB; may be repeated
+    #[arg(long = "file", value_name = "FILE")]
+    files: Vec<PathBuf>,
     /// Repeating the command with the same key creates no second task
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
@@ -151,6 +174,12 @@ pub struct List {
     /// Only tasks of this workflow run
     #[arg(long)]
     run: Option<GivenId>,
+    /// Only tasks of this customer
+    #[arg(long, value_name = "ID")]
+    customer: Option<String>,
+    /// Only the turns of this conversation
+    #[arg(long, value_name = "ID")]
+    conversation: Option<String>,
     /// Only tasks with these words in the title
     #[arg(long, value_name = "WORDS")]
     search: Option<String>,
@@ -175,6 +204,9 @@ pub async fn run(command: Task) -> Result<()> {
         Task::Cancel { id, reason } => change(&id, "cancel", json!({"reason": reason})).await,
         Task::Retry { id } => change(&id, "retry", json!({})).await,
         Task::Logs(it) => logs::run(&it).await,
+        Task::Files(it) => files::list(&it).await,
+        Task::Download(it) => files::download(&it).await,
+        Task::Answer(it) => question::answer(&it).await,
         Task::Fork(it) => record::fork(&it).await,
         Task::Export(it) => record::export(&it).await,
     }
@@ -190,6 +222,10 @@ async fn create(it: &Create) -> Result<()> {
     for given in &it.depends_on {
         depends_on.push(remote.resolve(given, &["task"]).await?);
     }
+    let mut uploads = Vec::new();
+    for path in &it.files {
+        uploads.push(files::upload(&remote, path).await?);
+    }
     let body = without_nulls(json!({
         "title": it.title,
         "description": description,
@@ -203,6 +239,10 @@ async fn create(it: &Create) -> Result<()> {
         "timeout_seconds": it.timeout,
         "concurrency_key": it.concurrency_key,
         "concurrency_limit": it.concurrency_limit,
+        "customer": it.customer,
+        "conversation": it.conversation,
+        "budget_usd": it.budget.map(table::number),
+        "files": (!uploads.is_empty()).then_some(uploads),
     }));
     let remote = remote.with_idempotency_key(it.idempotency_key.clone());
     let task = remote.post("/api/tasks", &body).await?;
@@ -223,10 +263,13 @@ async fn create(it: &Create) -> Result<()> {
 
 /// The concurrency labels are the longest, and would indent the values of every other task too.
 fn show(task: &Value, format: Format) {
-    match task["concurrency_key"].is_null() {
-        true => format.fields(task, FIELDS),
-        false => format.fields(task, &[FIELDS, CONCURRENCY_FIELDS].concat()),
+    let has = |field: &str| !task[field].is_null();
+    let mut fields = FIELDS.to_vec();
+    fields.extend(CUSTOMER_FIELDS.iter().filter(|(_, field)| has(field)));
+    if has("concurrency_key") && !has("conversation") {
+        fields.extend(CONCURRENCY_FIELDS);
     }
+    format.fields(task, &fields);
 }
 
 async fn list(it: &List) -> Result<()> {
@@ -235,6 +278,8 @@ async fn list(it: &List) -> Result<()> {
         "status": it.status,
         "agent_id": remote.resolve_option(it.agent.as_ref(), "agent").await?,
         "workflow_run_id": remote.resolve_option(it.run.as_ref(), "run").await?,
+        "customer": it.customer,
+        "conversation": it.conversation,
         "q": it.search,
         "limit": it.limit,
     });

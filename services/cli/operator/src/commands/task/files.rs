@@ -1,0 +1,97 @@
+//! The input and output files of a task.
+
+use std::fs::File;
+use std::io::{Read, Write};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use clap::Args;
+use reqwest::Method;
+use serde_json::Value;
+use url::form_urlencoded::byte_serialize;
+
+use crate::api;
+use crate::ids::GivenId;
+use crate::remote::{Refusal, Remote};
+use crate::table::{Column, Format};
+
+const COLUMNS: &[Column] = &[("KIND", "kind"), ("BYTES", "size"), ("NAME", "name")];
+/// Enough for the API to refuse a file that is too large.
+const READ_BYTES: u64 = (25 << 20) + 1;
+
+/// Whose files to list.
+#[derive(Debug, Args)]
+pub struct Files {
+    /// Task ID or its last 8 characters
+    id: GivenId,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// Which file to save, and where.
+#[derive(Debug, Args)]
+pub struct Download {
+    /// Task ID or its last 8 characters
+    id: GivenId,
+    /// The file's name; an output comes before an input of the same name
+    name: String,
+    /// Write to this file, even if it exists [default: the file's name, if that is free]
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+/// Returns the upload's id.
+pub async fn upload(remote: &Remote, path: &Path) -> Result<String> {
+    let mut content = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(READ_BYTES).read_to_end(&mut content))
+        .with_context(|| format!("cannot read {}", path.display()))?;
+    let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+    let url = format!(
+        "/api/files?name={}",
+        String::from_iter(byte_serialize(name))
+    );
+    let file = remote
+        .api()
+        .await?
+        .upload(&url, content)
+        .await
+        .and_then(Refusal::check);
+    let file = file.with_context(|| format!("cannot upload {}", path.display()))?;
+    api::text(&file, "id")
+}
+
+pub async fn list(it: &Files) -> Result<()> {
+    let (_, files) = files_of(&Remote::to_read().await?, &it.id).await?;
+    it.format.list(files, COLUMNS, "The task has no files.");
+    Ok(())
+}
+
+pub async fn download(it: &Download) -> Result<()> {
+    let (remote, name) = (Remote::to_read().await?, &it.name);
+    let (list, files) = files_of(&remote, &it.id).await?;
+    let file = files.iter().rfind(|file| file["name"] == *name);
+    let missing = || format!("the task has no file {name}; see `devart task files`");
+    let url = format!("{list}/{}", api::text(file.with_context(missing)?, "id")?);
+    let response = remote.api().await?.follow(Method::GET, &url, None).await?;
+    let content = response
+        .bytes()
+        .await
+        .context("the download was interrupted")?;
+    let own = Path::new(Path::new(name).file_name().unwrap_or_default());
+    let (path, file) = match it.output.as_deref() {
+        Some(path) => (path, File::create(path)),
+        None => (own, File::create_new(own)),
+    };
+    file.and_then(|mut file| file.write_all(&content))
+        .with_context(|| format!("cannot write {}", path.display()))?;
+    warn!("Saved {}.", path.display());
+    Ok(())
+}
+
+/// The path of the list, and its items.
+async fn files_of(remote: &Remote, id: &GivenId) -> Result<(String, Vec<Value>)> {
+    let path = format!("/api/tasks/{}/files", remote.resolve(id, &["task"]).await?);
+    let files = serde_json::from_value(remote.get(&path).await?["items"].take())?;
+    Ok((path, files))
+}
