@@ -8,6 +8,7 @@ mod support;
 
 mod access;
 mod api;
+mod applications;
 mod approvals;
 mod chaos;
 mod cli;

@@ -1,6 +1,7 @@
 //! Daily commands with `DEVART_API_URL` and a token, and lists as JSON.
 
 mod administration;
+mod applications;
 mod approvals;
 
 use std::io::{BufRead, BufReader, Read};

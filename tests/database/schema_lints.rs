@@ -94,6 +94,12 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
+        "devart.answer_question devart.create_access_token devart.equip_new_task
+         devart.read_task_file devart.task_files devart.task_output devart.upload_file",
+        "checks the caller's access to the task; files and the tokens' key are in private tables",
+    ),
+    (
+        DEFINER,
         "devart.emergency_stop devart.pause devart.resume devart.resume_work",
         "refuses who may not stop work; nobody may write stops by hand",
     ),

@@ -125,3 +125,14 @@ async fn a_bad_token_ends_the_channel_and_anothers_has_the_page_fetch_anew() -> 
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_access_token_of_a_task_joins_no_channel() -> Result<()> {
+    let world = World::start().await?;
+    let make = "select token from devart.create_access_token((devart.create_task('t')).id)";
+    let token: String = sqlx::query_scalar(make).fetch_one(&world.db.owner).await?;
+    let mut page = world.realtime.page().await?;
+    let answer = page.join("board", &token, &all_of(&["tasks"])).await?;
+    assert_eq!(answer["status"], "error", "{answer}");
+    Ok(())
+}

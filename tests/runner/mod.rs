@@ -1,5 +1,6 @@
 //! `devart agent run`, against the real API and gateway.
 
+mod files;
 mod interruptions;
 mod outcomes;
 mod resume;

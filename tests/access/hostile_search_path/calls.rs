@@ -368,6 +368,22 @@ pub const CALLS: &[(&str, &str)] = &[
     ("second", "select devart.why('{message}'), devart.stuck_tasks()"),
     ("second", "select devart.confirm_step('{message}', 'mail', '1')"),
     ("devart_agent", "select devart.start_task('{message}')"),
+    ("devart_agent", "select devart.write_streams('[{\"task_id\": \"{message}\", \"lease_token\": \"{token}\", \"offset\": 0, \"items\": [{\"chunk\": \"1\"}]}]')"),
+    ("devart_agent", "select devart.upload_file('a', 'x', null, '{message}', '{token}'), devart.conversation_history('{message}', '{token}')"),
+    ("authenticator", "select devart_private.has_streamed('{message}', 's'), devart_private.poll_streams('{{message}}', '{0}', '{0}', '{a}')"),
+    ("authenticated", "select devart.task_output('{message}'), devart.task_files('{message}')"),
+    ("devart_owner", "select devart.read_task_file(f.task_id, f.id), devart_private.read_file_by_token(f.task_id, f.id, 0, a.token),
+        devart_private.check_access_token(f.task_id, a.token), devart_private.output_by_token(f.task_id, a.token)
+        from devart.create_access_token('{message}') a, devart_private.files f"),
+    ("devart_agent", "select devart.ask_question('{message}', '{token}', 'One?', '{}')"),
+    ("authenticated", "select devart.answer_question(w.task_id, w.question_id, '1') from devart.task_waits w where w.question_id is not null"),
+    ("devart_agent", "select devart.start_task('{message}')"),
+    ("devart_agent", "select devart.ask_question('{message}', '{token}', 'Two?', '{}')"),
+    ("devart_owner", "select devart_private.answer_by_token(w.task_id, w.question_id, '1', a.token)
+        from devart.create_access_token('{message}') a, devart.task_waits w where w.question_id is not null"),
+    ("devart_agent", "select devart.start_task('{message}')"),
+    ("devart_owner", "select devart.equip_new_task(t.id, null, null), devart_private.cancel_by_token(t.id, a.token)
+        from devart.create_task('turn', customer => 'a', conversation => 'c', idempotency_key => 'turn') t, devart.create_access_token(t.id) a"),
     ("devart_agent", "select devart.sleep_until(t.id, '{token}', now()),
             devart.await_children(t.id, '{token}')
         from devart.tasks t where t.id = '{message}'"),

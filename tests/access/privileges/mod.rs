@@ -105,6 +105,11 @@ impl World {
                  devart.create_task('sleeping') t, devart.start_task(t.id, a.id) s;
              -- Nobody wakes it before the next maintain().
              update devart.task_waits set expires_at = now() - interval '1 hour';
+             insert into devart.task_waits (task_id, kind, expires_at, question_id, answer_schema)
+             select id, 'time', '2100-01-01', id, '{}' from devart.tasks where title = 'waiting';
+             insert into devart_private.files
+             select id, id, id, project_id, '', 'input', 'a', 't', 0, true
+             from devart.tasks where title = 'own';
              insert into devart.stops (scope, scope_id, stopped_by)
              values ('agent', gen_random_uuid(), 'somebody');
              insert into devart_private.pull_requests (
@@ -481,6 +486,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "agent_heartbeat_as",
         "agent_may_listen",
         "agent_may_take_from",
+        "answer_by_token",
         "ask_for_sign_up",
         "attempt_under",
         "authenticate_agent_key",
@@ -491,8 +497,10 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "begin_idempotent",
         "begin_step_json_as",
         "can_grow",
+        "cancel_by_token",
         "change_account",
         "charge_service_as",
+        "check_access_token",
         "claim_outbox",
         "complete_step_json_as",
         "complete_task_as",
@@ -507,6 +515,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "extend_outbox",
         "fail_outbox",
         "finish_idempotent",
+        "has_streamed",
         "is_passed_over",
         "is_ready",
         "issue_task_token",
@@ -515,8 +524,11 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "mark_dispatched_as",
         "open_link",
         "outbox_depth",
+        "output_by_token",
         "passwords_are_on",
+        "poll_streams",
         "post_letter",
+        "read_file_by_token",
         "readiness",
         "receive_github_delivery",
         "refresh_session",

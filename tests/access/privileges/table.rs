@@ -54,6 +54,40 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.append_task_logs('{own}', '{token}', array['line'])",
         "----+--+---",
     ),
+    (
+        "select devart.ask_question('{own}', '{token}', 'Which?')",
+        "----+--+---",
+    ),
+    (
+        "select devart.conversation_history('{own}', '{token}')",
+        "----+--+---",
+    ),
+    (
+        "select devart.upload_file('a', 'x', null, '{own}', '{token}')",
+        "----+--+---",
+    ),
+    ("select devart.upload_file('a', 'x')", "--+++--+++-"),
+    ("select devart.write_streams('[]')", "----++-+---"),
+    ("select devart.task_output('{own}')", "-++++--+++-"),
+    ("select devart.task_files('{own}')", "-++++--+++-"),
+    (
+        "select devart.read_task_file('{own}', '{own}')",
+        "-++++--+++-",
+    ),
+    ("select devart.create_access_token('{own}')", "--++----++-"),
+    (
+        "select devart.answer_question('{task}', '{task}', '1')",
+        "--++----++-",
+    ),
+    (
+        "select devart.equip_new_task('{child}', 1, null)",
+        "-----------",
+    ),
+    (
+        "select devart.create_task('t', customer => 'a', conversation => 'c', files => '{}')",
+        "--++----++-",
+    ),
+    ("update devart.tasks set customer = 'a'", "-----------"),
     ("delete from devart.task_logs", "-----------"),
     ("select from devart.my_budgets()", "----++++---"),
     ("read: select from devart.task_waits", "-+++----++-"),

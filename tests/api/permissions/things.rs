@@ -171,6 +171,20 @@ const SINGLE: &[(&str, &str)] = &[
          select id, 'webhook.test', '/', '{}' from e returning id::text",
     ),
     (
+        "{file}",
+        "select devart.upload_file(
+             'a', 'x', null, id, devart_private.unseal_lease_token(lease_token)) ->> 'id'
+         from devart.tasks where id = $1",
+    ),
+    // The id of both a question and its task.
+    (
+        "{question}",
+        "insert into devart.task_waits (task_id, kind, expires_at, question_id, question)
+         select id, 'time', run_at, id, 'Which?' from devart.create_task(
+             $1::uuid::text, run_at => '2100-01-01', customer => 'ada', conversation => 'c')
+         returning task_id::text",
+    ),
+    (
         "{tool_call}",
         "select c.call_id::text from devart.tasks t,
              devart.begin_tool_call(t.id, devart_private.unseal_lease_token(t.lease_token), 't') c

@@ -267,6 +267,8 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     (
         "decide about what a task does that is handed out already (exact_actions::, steps::once)",
         &[
+            "answer_question",
+            "ask_question",
             "approve_budget",
             "begin_tool_call",
             "complete_step",
@@ -285,6 +287,11 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         &[
             "add_knowledge",
             "agent_heartbeat",
+            "conversation_history",
+            "create_access_token",
+            "equip_new_task",
+            "upload_file",
+            "write_streams",
             "append_task_logs",
             "charge_service",
             "create_service_account",

@@ -38,6 +38,21 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("create_webhook_endpoint.format", "'json'"),
     ("update_webhook_endpoint.url", "'http://hook.invalid'"),
     ("update_webhook_endpoint.events", "'{task.done}'"),
+    // applications
+    ("create_task.conversation", "null"),
+    ("files", "null"),
+    ("upload_id", "null"),
+    ("equip_new_task.task_id", "(devart.create_task('new', null, null, null, <own.id>)).id"),
+    ("file_id", "<file.file_id>"),
+    ("answer_question.task_id", "<question.id>"),
+    ("question_id", "<question.question_id>"),
+    ("ask_question.step", "'answered'"),
+    ("approver", "null"),
+    (
+        "writes",
+        "jsonb_build_array(jsonb_build_object('task_id', <own.id>, 'lease_token', <own.lease_token>,
+                                              'offset', 0, 'items', '[{}]'::jsonb))",
+    ),
     // tools
     ("set_tool_rule.pattern", "'a/*'"),
     ("set_tool_rule.action", "'ask'"),

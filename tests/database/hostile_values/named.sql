@@ -32,6 +32,11 @@ with named (kind, thing) as (
     select 'rate limit', jsonb_build_object('scope', l.scope, 'scope_id', l.id)
     from devart_private.rate_limits l
     union all
+    select 'file', jsonb_build_object('id', f.task_id, 'file_id', f.id) from devart_private.files f
+    union all
+    select 'question', jsonb_build_object('id', w.task_id, 'question_id', w.question_id)
+    from devart.task_waits w where w.question_id is not null
+    union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c
@@ -78,6 +83,7 @@ with named (kind, thing) as (
     from devart.task_steps s
     join devart.tasks t on t.id = s.task_id
     left join devart.holds h on h.task_id = t.id
+    where s.effect <> 'wait'
     union all
     select case when a.subject = 'budget' then 'budget request'
         when a.status = 'PENDING' then 'approval' else 'approved action' end,

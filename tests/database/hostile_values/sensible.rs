@@ -52,6 +52,9 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/tasks/{id}/tool-calls", "", "task with a tool call"),
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),
     ("/api/tasks/{id}/steps", "", "step"),
+    ("/api/tasks/{id}/files/", "", "file"),
+    ("/api/tasks/", "/answer", "question"),
+    ("/api/tasks/", "/stream", "failed task"),
     ("/api/tasks/", "/acknowledge", "failed task"),
     ("/api/tasks/", "/retry", "cancelled task"),
     ("/api/tasks/", "/start", "task"),
@@ -117,6 +120,14 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
             let task = things.one("leased task", number);
             json!([{"task_id": task["id"], "lease_token": task["lease_token"], "result": {}}])
         }
+        "writes" => {
+            let task = things.one("leased task", number);
+            json!([{
+                "task_id": task["id"], "lease_token": task["lease_token"], "offset": 0,
+                "items": [{"chunk": "a"}],
+            }])
+        }
+        "files" => json!([]),
         "eligible_people" => json!([id_of("person", number)]),
         // Another one than that of the path.
         "substitute_service_id" => id_of("service", number + 5),

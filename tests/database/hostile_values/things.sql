@@ -23,6 +23,13 @@ select devart.begin_step(t.id, devart_private.unseal_lease_token(t.lease_token),
 from devart.tasks t where t.status = 'IN_PROGRESS';
 select devart.append_task_logs(t.id, devart_private.unseal_lease_token(t.lease_token), '{line}')
 from devart.tasks t where t.status = 'IN_PROGRESS';
+select devart.upload_file('a', 'xyz', null, t.id, devart_private.unseal_lease_token(t.lease_token)),
+    devart_private.keep_outcome(t.id, 'answered', '{"reason": "answer"}')
+from devart.tasks t where t.status = 'IN_PROGRESS';
+select devart.ask_question(s.task_id, s.lease_token, 'Which?', '{}')
+from devart.agents a, devart.create_task('turn', customer => 'text', conversation => a.name) t,
+    devart.start_task(t.id, a.id) s
+where a.name like 'named 1%';
 insert into devart.task_steps (task_id, key, effect, status, attempt)
 select t.id, 'asked', 'once', 'ASKED', t.attempt
 from devart.tasks t where t.status = 'IN_PROGRESS';

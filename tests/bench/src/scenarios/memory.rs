@@ -14,7 +14,7 @@ use crate::report::Report;
 pub async fn run(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
     let api = BenchApi::start(cluster).await?;
     tokio::time::sleep(Duration::from_secs(5)).await;
-    let megabytes = resident_megabytes(&api.child)?;
+    let megabytes = api.megabytes()?;
     report.judge(
         "memory of the idle API",
         format!("{megabytes:.0} MB"),
@@ -36,6 +36,10 @@ pub struct BenchApi {
 impl BenchApi {
     pub async fn start(cluster: &BenchCluster) -> Result<Self> {
         Self::start_with(cluster, &[]).await
+    }
+
+    pub fn megabytes(&self) -> Result<f64> {
+        resident_megabytes(&self.child)
     }
 
     /// With further environment variables.

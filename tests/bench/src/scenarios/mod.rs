@@ -1,5 +1,6 @@
 //! One file per question.
 
+pub mod applications;
 pub mod backlog;
 pub mod bridge;
 pub mod budget;

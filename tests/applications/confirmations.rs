@@ -1,0 +1,123 @@
+//! Tool calls that the customer confirms.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::reader::Reader;
+use super::world::{World, column, refused, text};
+
+fn refund(usd: u32, wait: u32) -> Value {
+    json!({
+        "tool": "refund", "arguments": json!({"usd": usd}).to_string(), "occurrence": 1,
+        "approval": true, "approver": "customer", "wait": wait,
+    })
+}
+
+fn decision(id: &Value) -> String {
+    format!("/api/approvals/{}/decision", text(id))
+}
+
+#[tokio::test]
+async fn a_customer_confirms_or_declines_the_exact_call() -> Result<()> {
+    let world = World::start().await?;
+    world.db.set("approval_quorum", json!(2)).await?;
+    let admin = world.api.client(world.db.person("admin").await?);
+    let task = world.running().await?;
+    let browser = task.browser(&world.app).await?;
+    let mut reader = Reader::open(&browser, &task, "").await?;
+    assert_eq!(
+        task.ok("/tool-calls", refund(5, 0)).await?["verdict"],
+        "waiting"
+    );
+    let question = reader.event("question").await?;
+    assert_eq!(question["arguments"], json!({"usd": 5}));
+    let id = &question["id"];
+    let inbox = admin.get("/api/inbox").await?.expect(200);
+    assert_eq!(column(&inbox, "kind"), json!(["question"]));
+    assert_eq!(world.value("select count(*) from devart.alerts").await?, 0);
+    refused(
+        admin
+            .post(&decision(id), json!({"decision": "approve"}))
+            .await?,
+        409,
+        "for the customer",
+    );
+    refused(
+        task.answer(&browser, id, json!("yes")).await?,
+        422,
+        "true or false",
+    );
+    task.answer(&browser, id, json!(true)).await?.expect(204);
+    refused(
+        task.answer(&browser, id, json!(false)).await?,
+        409,
+        "already",
+    );
+
+    let task = world.claim().await?;
+    let permit = task.ok("/tool-calls", refund(5, 0)).await?;
+    assert_eq!(permit["verdict"], "run");
+    let call = format!("/tool-calls/{}", text(&permit["call_id"]));
+    task.post(&format!("{call}/finish"), json!({}))
+        .await?
+        .expect(204);
+    let record = admin.get(&format!("/api{call}")).await?.expect(200);
+    assert_eq!(record["decided_by"], "customer");
+    world.agent.get(&format!("/api{call}")).await?.expect(200);
+
+    let task = task.again().await?;
+    assert_eq!(
+        task.ok("/tool-calls", refund(5, 0)).await?["verdict"],
+        "replay"
+    );
+    assert_eq!(
+        task.ok("/tool-calls", refund(500, 600)).await?["verdict"],
+        "pending"
+    );
+    let id = &reader.event("question").await?["id"];
+    task.answer(&world.app, id, json!(false)).await?.expect(204);
+    let permit = task.ok("/tool-calls", refund(500, 600)).await?;
+    assert_eq!(permit["verdict"], "rejected");
+    assert!(text(&permit["error"]).ends_with("The customer declined."));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_confirmation_replaces_no_approval_by_a_user() -> Result<()> {
+    let world = World::start().await?;
+    let admin = world.api.client(world.db.person("admin").await?);
+    let mut for_users = refund(5, 0);
+    for_users["approver"] = Value::Null;
+    for (trust, later) in [("internal", for_users), ("external", refund(5, 0))] {
+        world
+            .sql(&format!(
+                "insert into devart.tasks (title, trust) values ('t', '{trust}')"
+            ))
+            .await?;
+        let task = world.claim().await?;
+        let browser = task.browser(&world.app).await?;
+        let id = &task.ok("/tool-calls", refund(5, 0)).await?["approval_id"];
+        task.answer(&browser, id, json!(true)).await?.expect(204);
+
+        let permit = world
+            .claim()
+            .await?
+            .ok("/tool-calls", later.clone())
+            .await?;
+        assert_eq!(permit["verdict"], "waiting", "{trust}");
+        let id = &permit["approval_id"];
+        assert!(task.question(&browser).await?.is_null());
+        refused(
+            task.answer(&browser, id, json!(true)).await?,
+            409,
+            "not waiting",
+        );
+        admin
+            .post(&decision(id), json!({"decision": "approve"}))
+            .await?
+            .expect(200);
+        let permit = world.claim().await?.ok("/tool-calls", later).await?;
+        assert_eq!(permit["verdict"], "run", "{trust}");
+    }
+    Ok(())
+}

@@ -1,0 +1,12 @@
+//! An agent behind an application: streams, questions, conversations, files and access tokens.
+
+mod chat;
+mod confirmations;
+mod conversations;
+mod files;
+mod questions;
+mod reader;
+mod restarts;
+mod streams;
+mod tokens;
+mod world;
