@@ -78,3 +78,18 @@ test("the owner edits, rotates and revokes the key", async () => {
   await page.getByText("No keys yet").waitFor();
   assert.equal(await statusOf(rotated), 401);
 });
+
+test("each coding assistant gets a model under the name that it knows", async () => {
+  for (const [name, upstream] of [["best", "gpt-5.5"], ["gpt-5.5", "gpt-5.5"], ["claude-opus-4-5", "claude-opus-4-5"]]) {
+    sql(`select devart.add_model('${name}', 'mock', upstream => '${upstream}', input_price => 1, output_price => 4)`);
+  }
+  await page.reload();
+  await page.getByText(/ENABLE_TOOL_SEARCH=true.*ANTHROPIC_MODEL=claude-opus-4-5/s).waitFor();
+  await page.getByRole("tab", { name: "Codex" }).click();
+  await page.getByText('model = "gpt-5.5"').waitFor();
+  assert.equal(await page.getByText("apply_patch").count(), 0);
+  await page.getByRole("combobox", { name: "Model" }).click();
+  await page.getByRole("option", { name: "best" }).click();
+  await page.getByText(/apply_patch.*under the name gpt-5\.5/).waitFor();
+  await inspect(page, "keys-codex");
+});

@@ -160,3 +160,26 @@ async fn codex_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
 async fn opencode_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
     finishes_after_approval("opencode", OPENCODE).await
 }
+
+#[tokio::test]
+async fn codex_has_its_patch_tool_only_with_a_name_that_it_knows() -> Result<()> {
+    let programs = install("codex", CODEX).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    for (model, expected) in [("gpt-5.5", true), ("smart", false)] {
+        let world = World::start().await?;
+        add_model(&world.db.owner, model, json!({"upstream": "mock:tokens=3"})).await?;
+        let mut command = world.command(&["--preset", "codex", "--model", model])?;
+        let _runner = command.env("PATH", &path).spawn()?;
+        let id = world.create(json!({"title": "Fix the typo"})).await?;
+        world.reaches(id, "DONE").await;
+        let has_tool: bool = sqlx::query_scalar(
+            "select bool_or(b.request::jsonb @> $1)
+             from devart.model_calls c, devart.model_call_bodies(c.id) b",
+        )
+        .bind(json!({"tools": [{"name": "apply_patch"}]}))
+        .fetch_one(&world.db.owner)
+        .await?;
+        assert_eq!(has_tool, expected, "{model}");
+    }
+    Ok(())
+}

@@ -94,8 +94,11 @@ export const texts = {
   placeholder: "YOUR_KEY",
   anyModel: "MODEL",
   clients: { claude: "Claude Code", codex: "Codex", opencode: "opencode", openai: "OpenAI", anthropic: "Anthropic" },
+  aliasTitle: (model: string) => `Codex does not know the name ${model}`,
+  aliasBody: (upstream: string) =>
+    `It will run without apply_patch and tool search. Use this model under the name ${upstream}, which an admin can add.`,
   where: {
-    claude: "Paste this into your shell, then run claude. The model's provider must serve Anthropic's API.",
+    claude: "Paste this into your shell, then run claude. The model's provider must serve Anthropic's API. Leave out ENABLE_TOOL_SEARCH if it has no tool search.",
     codex: "Put the first part at the top of ~/.codex/config.toml, and the second into your shell. The provider must serve the Responses API.",
     opencode: "Save the first part as ~/.config/opencode/opencode.json, and paste the second into your shell.",
     openai: "OpenAI's libraries for Python and Node.js read these variables.",

@@ -135,6 +135,12 @@ mod tests {
     use super::{PRESETS, Preset};
 
     #[test]
+    fn claude_code_loads_tool_schemas_on_demand() -> anyhow::Result<()> {
+        assert_eq!(Preset::read("claude")?.env["ENABLE_TOOL_SEARCH"], "true");
+        Ok(())
+    }
+
+    #[test]
     fn every_preset_asks_for_the_chosen_model_and_keeps_permission_checks() -> anyhow::Result<()> {
         for (name, _) in PRESETS {
             let preset = Preset::read(name)?;

@@ -6,6 +6,17 @@ export type Client = keyof typeof texts.clients;
 
 const CLAUDE_MODELS = ["MODEL", "DEFAULT_HAIKU_MODEL", "DEFAULT_SONNET_MODEL", "DEFAULT_OPUS_MODEL"];
 
+/** How the model names begin that a coding assistant recognizes. */
+export const FAMILIES = { claude: "claude-", codex: "gpt-" };
+
+/** The model to preselect for a client. Only Claude Code uses several, and so prefers a pattern. */
+export function defaultModel(client: Client, names: readonly string[]): string | undefined {
+  const own = client === "claude" || client === "codex" ? names.filter((name) => name.startsWith(FAMILIES[client])) : [];
+  const wantsPattern = client === "claude" && own.length > 0;
+  const candidates = own.length > 0 ? own : names;
+  return candidates.find((name) => name.includes("*") === wantsPattern) ?? candidates[0];
+}
+
 function exported(variables: Record<string, string>): string {
   return Object.entries(variables)
     .map(([name, value]) => `export ${name}=${shellWord(value)}`)
@@ -21,7 +32,7 @@ export function settingsOf(gatewayUrl: string, secret: string, model: string): R
   const models = Object.fromEntries(model.includes("*") ? [] : CLAUDE_MODELS.map((name) => [`ANTHROPIC_${name}`, model] as const));
   const devart = { npm: "@ai-sdk/openai-compatible", options: { baseURL, apiKey: "{env:DEVART_GATEWAY_KEY}" }, models: { [model]: {} } };
   return {
-    claude: [exported({ ANTHROPIC_BASE_URL: root, ANTHROPIC_AUTH_TOKEN: secret, ...models })],
+    claude: [exported({ ANTHROPIC_BASE_URL: root, ANTHROPIC_AUTH_TOKEN: secret, ENABLE_TOOL_SEARCH: "true", ...models })],
     codex: [
       `model = ${writeJson(model)}
 model_provider = "devart"
