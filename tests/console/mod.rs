@@ -55,6 +55,7 @@ files! {
     the_console_works_below_a_path: "base_path.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
+    an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
     costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
@@ -115,7 +116,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     };
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
-        "rollout.test.mjs" | "calls.test.mjs" | "keys.test.mjs" => {
+        "rollout.test.mjs" | "calls.test.mjs" | "keys.test.mjs" | "applications.test.mjs" => {
             Some(Gateway::start(&db, &provider.url).await?)
         }
         "tools.test.mjs" => {
