@@ -51,6 +51,7 @@ DEFINITIONS = [describe(ask_customer, "question"), describe(refund, "order", "re
 def call_model(messages: list[Any], **options: Any) -> list[Any]:
     """Stream the model's text to the customer, append its message and return its tool calls."""
     sent = mock_script.direct(messages) if MODEL == "mock" else messages
+    options["max_completion_tokens"] = 1000  # The gateway reserves money for this many.
     with client.chat.completions.stream(model=MODEL, messages=sent, **options) as events:
         for event in events:
             if event.type == "content.delta" and event.delta:

@@ -53,11 +53,7 @@ class Admin:
         return Agent(row["id"], row["api_key"], capability)
 
     def application_key(self) -> str:
-        body = {
-            "name": f"app-{uuid.uuid4()}",
-            "role": "supervisor",
-            "scopes": ["tasks", "workflows"],
-        }
+        body = {"name": f"app-{uuid.uuid4()}", "role": "supervisor", "scopes": ["tasks"]}
         key: str = self._send("POST", "/api/service-accounts", body)["api_key"]
         return key
 

@@ -36,7 +36,7 @@ class WorkflowRun:
 
 
 class Workflows:
-    """Starts and follows runs: `app.workflows`. Starting one needs the scope `workflows`."""
+    """Starts and follows runs: `app.workflows`."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
