@@ -92,6 +92,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         ("API_OIDC_CLIENT_ID", "devart"),
         ("API_OIDC_CLIENT_SECRET", "a secret with ~ and +"),
         ("API_OIDC_SCOPES", "email,profile,groups"),
+        ("API_OIDC_EXTRA_AUDIENCES", "project, sibling"),
         ("API_LOGIN_LIMIT_PER_ADDRESS", "1000"),
     ];
     if matches!(
@@ -103,6 +104,7 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     }
     if file == "sign_in_rules.test.mjs" {
         settings.push(("API_OIDC_TRUST_EMAIL", "true"));
+        settings.push(("API_OIDC_EMAIL_CLAIM", "preferred_username"));
         settings.push(("API_OIDC_GOOGLE_DOMAINS", "example.org"));
     }
     let runner = match file {

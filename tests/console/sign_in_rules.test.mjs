@@ -1,5 +1,5 @@
 // devart login, invitations, session age, suspension and turning passwords off. This API trusts
-// the provider's email addresses and requires the Google domain example.org.
+// the address in preferred_username and requires the Google domain example.org.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { HOME, onLaptop, onServer } from "./terminal.mjs";
 
 sql("select devart.create_project('support')");
 const page = await visitor();
-const token = { hd: "example.org" };
+const token = { hd: "example.org", preferred_username: "ada@example.org" };
 
 async function call(path, body, session, method = body ? "POST" : "GET") {
   const headers = { "content-type": "application/json", ...(session && { authorization: `Bearer ${session.access_token}` }) };
@@ -48,7 +48,7 @@ test("devart login opens the browser, where a new member signs in with a trusted
   writeFileSync(BROWSER, '#!/bin/sh\nprintf %s "$1" >draft && mv draft opened\n', { mode: 0o700 });
   const login = onLaptop(`login ${API_URL}`, { BROWSER });
   await until("the browser is opened", () => existsSync(`${HOME}/opened`));
-  await signInAs(page, "ada", { email_verified: undefined }, { token, path: readFileSync(`${HOME}/opened`, "utf8") });
+  await signInAs(page, "ada", { email: undefined, email_verified: undefined }, { token, path: readFileSync(`${HOME}/opened`, "utf8") });
   await page.getByText("will act as ada@example.org").waitFor();
   await inspect(page, "sso-device");
   await page.getByRole("button", { name: "Confirm" }).click();

@@ -55,9 +55,16 @@ test("only a verified address links an account, and afterwards only the subject 
   await isRefused(/linked to another user/);
 });
 
+test("a token can have a listed second audience, and roles as an object's keys", async () => {
+  const token = { aud: ["project", "devart"], azp: "devart", groups: { helpers: { 1: "example.org" } } };
+  assert.deepEqual(await rolesAfter("eve", {}, { token }), { support: "viewer" });
+});
+
 for (const [reason, faults] of [
   [/wrong nonce/, { token: { nonce: "another" } }],
   [/wrong audience/, { token: { aud: "another" } }],
+  [/API_OIDC_EXTRA_AUDIENCES/, { token: { aud: ["devart", "another"] } }],
+  [/has the wrong audience/, { token: { aud: ["devart", "sibling"], azp: "sibling" } }],
   [/wrong issuer/, { token: { iss: `${process.env.API_OIDC_ISSUER}/another` } }],
   [/has expired/, { token: { exp: 1 } }],
   [/invalid signature/, { key: newKey() }],
