@@ -18,11 +18,12 @@ export default ts.config(
   {
     files: ["**/*.mjs"],
     languageOptions: {
-      globals: { console: false, fetch: false, process: false, Response: false, URL: false },
+      globals: Object.fromEntries(Object.getOwnPropertyNames(globalThis).map((it) => [it, false])),
     },
   },
   {
     files: ["src/**"],
+    ignores: ["src/ai-sdk.ts"],
     rules: {
       "no-restricted-imports": ["error", {
         patterns: [{

@@ -2,7 +2,7 @@ import { currentContext } from "./context.js";
 import { ApiError } from "./errors.js";
 import { gatewayFetch } from "./gateway-fetch.js";
 import type { GatewayOptions } from "./gateway.js";
-import { type Logger, variable } from "./runtime.js";
+import { type Logger, required, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { leaseOf, type Task, type TaskRecord } from "./task.js";
 import { ToolCall, type ToolOptions, toolSettings } from "./tools.js";
@@ -33,8 +33,8 @@ export class Agent {
   #worker: Pick<Worker<unknown>, "stop" | "requeue"> | undefined;
 
   constructor(options: AgentOptions = {}) {
-    const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl");
-    this.#key = options.apiKey ?? required("DEVART_API_KEY", "apiKey");
+    const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl", "Agent");
+    this.#key = options.apiKey ?? required("DEVART_API_KEY", "apiKey", "Agent");
     this.#fetch = options.fetch ?? fetch;
     const project = options.project ?? variable("DEVART_PROJECT");
     this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch, project);
@@ -139,10 +139,4 @@ export class Agent {
     const body: Api["NewEvent"] = { ...options, name };
     return (await this.#api.request<Api["EmittedEvent"]>("POST", "/api/events", body)).first;
   }
-}
-
-function required(name: string, option: string): string {
-  const value = variable(name);
-  if (!value) throw new Error(`${name} is not set. Set it, or pass ${option} to new Agent().`);
-  return value;
 }

@@ -1,5 +1,11 @@
 export { Agent, type AgentOptions } from "./agent.js";
 export {
+  type CreateOptions,
+  Devart,
+  type DevartOptions,
+  type TaskFilter,
+} from "./application.js";
+export {
   ApiError,
   StepRefused,
   TaskDeclined,
@@ -8,19 +14,24 @@ export {
   TaskWaits,
   ToolRejected,
 } from "./errors.js";
+export type { TaskFile } from "./files.js";
 export type { GatewayOptions } from "./gateway.js";
+export type { Question, RemoteTask, StreamEvent, TaskOutput } from "./remote-task.js";
 export type { Logger } from "./runtime.js";
 export type { StepOptions } from "./steps.js";
 export type {
   Approval,
   ApprovalOptions,
+  AskOptions,
   Child,
   ChildOptions,
   Task,
   TaskEvent,
   TaskRecord,
+  Turn,
   WaitOptions,
 } from "./task.js";
+export { type TaskHandle, TaskNotDone } from "./task-handle.js";
 export type { TaskLog } from "./task-log.js";
 export type { ToolOptions } from "./tools.js";
 export type { Handler, RunOptions } from "./worker.js";

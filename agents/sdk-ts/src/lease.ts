@@ -2,13 +2,16 @@ import { ApiError, StepRefused, TaskWaits } from "./errors.js";
 import { Parallel } from "./parallel.js";
 import type { Logger } from "./runtime.js";
 import type { Api } from "./schema.js";
+import type { StreamSender } from "./stream-sender.js";
 import { LogBuffer } from "./task-log.js";
+import { TaskStream } from "./task-stream.js";
 import { ToolContexts } from "./tool-contexts.js";
 import type { RequestOptions, Transport } from "./transport.js";
 
 /** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
 export class Lease {
   readonly logs: LogBuffer;
+  readonly stream: TaskStream;
   /** The reason of a stop or pause that applies to the task. */
   stopReason: string | undefined;
   readonly parallel = new Parallel(this);
@@ -32,9 +35,16 @@ export class Lease {
     readonly logger: Logger,
     /** Aborts when the worker starts to shut down. */
     readonly stopping: AbortSignal,
+    streams: StreamSender,
   ) {
     this.contexts = new ToolContexts(task.attempt);
     this.logs = new LogBuffer(this, logger);
+    this.stream = new TaskStream(this, streams);
+  }
+
+  /** Sends the buffered log lines and chunks, which need the lease. */
+  async flush(): Promise<void> {
+    await Promise.all([this.logs.flush(), this.stream.flush()]);
   }
 
   end(reason: Error): void {
@@ -79,9 +89,9 @@ export class Lease {
     );
   }
 
-  /** Runs a request that may make the task wait. Logs go first, since they need the lease. */
+  /** Runs a request that may make the task wait. */
   async mayWait<T>(request: () => Promise<T>): Promise<T> {
-    await this.logs.flush();
+    await this.flush();
     this.throwIfEnded();
     try {
       return await request();

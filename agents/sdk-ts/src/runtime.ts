@@ -12,6 +12,13 @@ export function variable(name: string): string | undefined {
   return host?.env?.[name]?.trim() || undefined;
 }
 
+/** Returns the variable that is the default of a constructor's option, or throws. */
+export function required(name: string, option: string, className: string): string {
+  const value = variable(name);
+  if (value) return value;
+  throw new Error(`${name} is not set. Set it, or pass ${option} to new ${className}().`);
+}
+
 /** Calls `listener` on SIGINT and SIGTERM until the returned function is called. */
 export function onSignals(listener: () => void): () => void {
   const signals = ["SIGINT", "SIGTERM"] as const;

@@ -282,8 +282,31 @@ export interface components {
             /** @description Cut at 8,192 characters. */
             message: string;
         };
+        /** @description A question to ask. */
+        NewQuestion: {
+            /**
+             * Format: int32
+             * @description A day when left out.
+             */
+            expires_in_seconds?: number | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The JSON Schema of the answer, at most 32 KiB. */
+            schema?: Record<string, unknown> | null;
+            /** @description The question's name among the task's steps, under which the answer is kept. */
+            step: string;
+            text: string;
+        };
+        /** @description What a run begins with. */
+        NewRun: {
+            /** @description The customer of the run's tasks. */
+            customer?: string | null;
+            /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
+            variables?: unknown;
+        };
         /** @description A task to create. */
         NewTask: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /** @description Tasks of a project with the same key share a limit on how many run at once. */
             concurrency_key?: string | null;
             /**
@@ -291,11 +314,20 @@ export interface components {
              * @description The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
              */
             concurrency_limit?: number | null;
+            /**
+             * @description Tasks with the same conversation run one by one, in the order of creation. They must have the
+             *     same customer, and no parent or concurrency key.
+             */
+            conversation?: string | null;
+            /** @description The application's own id of the customer. A child has its parent's. */
+            customer?: string | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
             /** @description At most 64 KiB. */
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
+            /** @description Input files: ids from `POST /api/files`. */
+            files?: string[] | null;
             /**
              * Format: int32
              * @default 3
@@ -334,6 +366,8 @@ export interface components {
         NewToolCall: {
             /** @description Whether a user must approve the call. Implies the effect `once`. */
             approval?: boolean;
+            /** @description With `customer`, the task's customer approves the call, as a question. */
+            approver?: string | null;
             /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
             arguments: string;
             effect?: components["schemas"]["StepEffect"];
@@ -420,6 +454,69 @@ export interface components {
             /** @example about:blank */
             type: string;
         };
+        /** @description An open question. */
+        Question: {
+            /** @description The tool's exact arguments. */
+            arguments?: unknown;
+            expires_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            id: string;
+            /** @description `question`, or `approval` to confirm a tool call with true or false. */
+            kind: string;
+            /** @description The JSON Schema of the answer. Without one, the answer is a string. */
+            schema?: unknown;
+            /** Format: uuid */
+            task_id: string;
+            text: string;
+            /** @description The tool of an approval. */
+            tool?: string | null;
+        };
+        /** @description A run of a workflow. */
+        Run: {
+            cost_usd?: components["schemas"]["Usd"] | null;
+            finished_at?: components["schemas"]["Timestamp"] | null;
+            /**
+             * Format: uuid
+             * @description The run whose results it reuses.
+             */
+            forked_from?: string | null;
+            /** Format: uuid */
+            id: string;
+            /** @description Why it ended without success. */
+            reason?: string | null;
+            /**
+             * Format: uuid
+             * @description The schedule that started it.
+             */
+            schedule_id?: string | null;
+            started_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            started_by?: string | null;
+            status: components["schemas"]["RunStatus"];
+            /**
+             * Format: int64
+             * @description How many of them are DONE or SKIPPED.
+             */
+            templates_done: number;
+            /**
+             * Format: int64
+             * @description How many templates it has.
+             */
+            templates_total: number;
+            trust: components["schemas"]["Trust"];
+            variables: unknown;
+            /** Format: int32 */
+            version: number;
+            /** @description The workflow's name. */
+            workflow: string;
+            /** Format: uuid */
+            workflow_id: string;
+        };
+        /**
+         * @description How a run stands.
+         * @enum {string}
+         */
+        RunStatus: "RUNNING" | "PAUSED" | "COMPLETED" | "FAILED" | "CANCELLED";
         /** @description The end of a task. */
         StatusChange: {
             /**
@@ -454,6 +551,8 @@ export interface components {
              *     agent has lost the task.
              */
             status: string;
+            /** @description Present if the replayed original wrote to the task's stream. See `POST /api/streams`. */
+            streamed?: boolean;
             /** Format: uuid */
             task_id: string;
             /**
@@ -467,6 +566,18 @@ export interface components {
          * @enum {string}
          */
         StopScope: "all" | "agent" | "service" | "run" | "task";
+        /** @description The outcome of one write. A refused write stores nothing. */
+        StreamResult: {
+            /** @description `ok`, `lease_lost`, `too_large` or `invalid_argument`. */
+            code: string;
+            detail?: string | null;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description The outcome of each write, in the order of the request. */
+        StreamResults: {
+            results: components["schemas"]["StreamResult"][];
+        };
         /** @description A piece of work. */
         Task: {
             /**
@@ -487,9 +598,13 @@ export interface components {
              * @description The most tasks of that key that run at once.
              */
             concurrency_limit?: number | null;
+            /** @description The conversation of which the task is a turn. */
+            conversation?: string | null;
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by?: string | null;
+            /** @description The application's own id of the customer. */
+            customer?: string | null;
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
             finished_at?: components["schemas"]["Timestamp"] | null;
@@ -532,14 +647,21 @@ export interface components {
             traceparent?: string | null;
             trust: components["schemas"]["Trust"];
             /**
-             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
-             *     `children`.
+             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
+             *     or `question`.
              */
             waits_for?: string | null;
             /** @description Why it came back from its last wait, if it waited. */
             wake?: unknown;
             /** Format: uuid */
             workflow_run_id?: string | null;
+        };
+        /** @description A token for a customer's browser. */
+        TaskAccessToken: {
+            expires_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            task_id: string;
+            token: string;
         };
         /** @description A task to mark DONE. */
         TaskCompletion: {
@@ -553,6 +675,47 @@ export interface components {
         /** @description Tasks to mark DONE. */
         TaskCompletions: {
             items: components["schemas"]["TaskCompletion"][];
+        };
+        /** @description A file of a task. */
+        TaskFile: {
+            /** @description As its uploader declared it. */
+            content_type: string;
+            created_at: components["schemas"]["Timestamp"];
+            /**
+             * Format: uuid
+             * @description Derived from the kind, name, type and content.
+             */
+            id: string;
+            /** @description `input` or `output`. */
+            kind: string;
+            name: string;
+            /**
+             * Format: int64
+             * @description In bytes.
+             */
+            size: number;
+            /**
+             * Format: uuid
+             * @description Null for an upload that no task has yet.
+             */
+            task_id?: string | null;
+        };
+        /** @description The files of a task, by kind and name. */
+        TaskFiles: {
+            items: components["schemas"]["TaskFile"][];
+        };
+        /** @description What a customer may see of a task. */
+        TaskOutput: {
+            /** @description Its output files. */
+            files: components["schemas"]["TaskFile"][];
+            question?: components["schemas"]["Question"] | null;
+            /** @description Null until the task is DONE. */
+            result?: unknown;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            task_id: string;
+            /** @description `question`, `people`, `money`, `event`, `time` or `children`. */
+            waits_for?: string | null;
         };
         /**
          * @description How urgent a task is, in the order in which tasks are claimed.
@@ -599,6 +762,8 @@ export interface components {
              */
             occurrence: number;
             result?: string | null;
+            /** @description Present if the replayed original wrote to the task's stream. See `POST /api/streams`. */
+            streamed?: boolean;
             /**
              * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
              *     give `error` to the model. `busy`: repeat the request when the task's other steps have
@@ -612,6 +777,21 @@ export interface components {
          * @enum {string}
          */
         Trust: "internal" | "external";
+        /** @description An earlier turn of a conversation. */
+        Turn: {
+            description?: string | null;
+            files: components["schemas"]["TaskFile"][];
+            payload: unknown;
+            result?: unknown;
+            /** Format: uuid */
+            task_id: string;
+            title: string;
+        };
+        /** @description A page of turns, newest first. */
+        Turns: {
+            items: components["schemas"]["Turn"][];
+            next_cursor?: string | null;
+        };
         /**
          * Format: double
          * @description US dollars, exact: a JSON number with as many digits as the database holds, never a float.
@@ -625,7 +805,7 @@ export interface components {
         };
         /** @description Whether a task waits. */
         Wait: {
-            /** @description Why it is over: `reason` is event, time, children, approval or expired. */
+            /** @description Why it is over: `reason` is event, time, children, approval, answer or expired. */
             outcome?: unknown;
             /** Format: uuid */
             task_id: string;

@@ -80,6 +80,7 @@ export class Steps {
     const permit = await this.lease.mayWait(() => begin(key));
     if (permit.status === "ASKED") this.lease.leave(`approval of step ${name}`);
     if (permit.status === "DONE") this.lease.replayedSteps.push(name);
+    if (permit.streamed) this.lease.stream.replay(name);
     // A stored idempotent response has lost the order of the result's keys.
     return key && permit.status === "DONE" ? begin() : permit;
   }
@@ -91,6 +92,7 @@ export class Steps {
   ): Promise<unknown> {
     try {
       const value = await work();
+      await this.lease.stream.flush();
       if (entry.interruption) throw entry.interruption;
       return await this.#save(step.name, value);
     } catch (error) {

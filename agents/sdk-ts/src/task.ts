@@ -1,3 +1,4 @@
+import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
@@ -23,6 +24,16 @@ export interface WaitOptions {
   timeoutSeconds?: number;
 }
 
+export interface AskOptions {
+  /** A JSON Schema for the answer. Without one, the answer is a string. */
+  schema?: Record<string, unknown>;
+  /** The default is a day. */
+  timeoutSeconds?: number;
+}
+
+/** An earlier turn of a conversation. */
+export type Turn = Api["Turn"] & { message: string };
+
 /** An event that a task waited for. */
 export interface TaskEvent {
   name: string;
@@ -42,7 +53,8 @@ export interface Child {
   last_error?: string | null;
 }
 
-const WEEK_SECONDS = 7 * 86_400;
+const DAY_SECONDS = 86_400;
+const WEEK_SECONDS = 7 * DAY_SECONDS;
 const leases = new WeakMap<object, Lease>();
 
 /** Returns the lease behind a `task` option. */
@@ -60,6 +72,8 @@ export class Task<Payload = unknown> {
   readonly id: string;
   readonly title: string;
   readonly description: string | null;
+  /** The message that an application sent: the description, or else the title. */
+  readonly message: string;
   /** The task's input. Its type is not checked at run time. */
   readonly payload: Payload;
   readonly priority: Api["TaskPriority"];
@@ -79,6 +93,7 @@ export class Task<Payload = unknown> {
     this.id = task.task_id;
     this.title = task.title;
     this.description = task.description ?? null;
+    this.message = task.description || task.title;
     this.payload = task.payload as Payload;
     this.priority = task.priority;
     this.attempt = task.attempt;
@@ -113,6 +128,59 @@ export class Task<Payload = unknown> {
    */
   async gateway(): Promise<GatewayOptions> {
     return gatewayOptions(await this.#lease.gateway());
+  }
+
+  /**
+   * Sends text or any JSON to the task's readers, in the background. Write the whole answer in
+   * every attempt: readers see it once.
+   */
+  stream(chunk: unknown): void {
+    this.#lease.stream.write(chunk);
+  }
+
+  /** Asks the customer a question and waits for the answer. Returns null on timeout. */
+  async ask<Answer = string>(text: string, options: AskOptions = {}): Promise<Answer | null> {
+    const { schema, timeoutSeconds = DAY_SECONDS } = options;
+    const digest = await sha256(JSON.stringify([text, schema]));
+    const outcome = await this.#wait<{ answer?: Answer }>(
+      `question ${digest.slice(0, 16)}`,
+      { text, schema, expires_in_seconds: Math.ceil(timeoutSeconds) },
+      "questions",
+    );
+    return outcome.answer ?? null;
+  }
+
+  /** Returns the application's id of the customer that this task is for. */
+  async customer(): Promise<string | null> {
+    return (await this.#lease.api.request<TaskRecord>("GET", `/api/tasks/${this.id}`)).customer ?? null;
+  }
+
+  /** Returns the conversation's earlier turns that are done, or the last `limit`, oldest first. */
+  async history({ limit = Infinity }: { limit?: number } = {}): Promise<Turn[]> {
+    const turns: Turn[] = [];
+    let page: Api["Turns"] | undefined;
+    do {
+      page = await this.#lease.send<Api["Turns"]>("history", { cursor: page?.next_cursor });
+      turns.push(...page.items.map((it) => ({ ...it, message: it.description || it.title })));
+    } while (page.next_cursor && turns.length < limit);
+    return turns.slice(0, limit).reverse();
+  }
+
+  /** Lists the task's input files. */
+  files(): Promise<TaskFile[]> {
+    return listFiles(this.#lease.api, this.id, "input");
+  }
+
+  /** Downloads an input file by name, or a file from `files` or `history`. */
+  readFile(file: string | TaskFile): Promise<File> {
+    return readFile(this.#lease.api, this.id, "input", file);
+  }
+
+  /** Stores an output file, and replaces one of the same name. A `Blob` keeps its type. */
+  async writeFile(name: string, content: string | Uint8Array | Blob): Promise<TaskFile> {
+    const { api, task, signal } = this.#lease;
+    const options = { headers: { "X-Lease-Token": task.lease_token }, signal };
+    return upload(api, `/api/tasks/${this.id}/files`, name, content, options);
   }
 
   /** Waits for an event, which may already exist. Returns null on timeout. */
@@ -182,10 +250,14 @@ export class Task<Payload = unknown> {
     return this.#lease.parallel.whenIdle(() => this.#lease.mayWait(request));
   }
 
-  async #wait<Outcome>(key: string, wait: Omit<Api["NewWait"], "lease_token">): Promise<Outcome> {
+  async #wait<Outcome>(
+    key: string,
+    wait: Omit<Api["NewWait"], "lease_token"> | Omit<Api["NewQuestion"], "lease_token" | "step">,
+    route = "wait",
+  ): Promise<Outcome> {
     const step = await this.#steps.waitName(key);
     const response = await this.#mayWait(() =>
-      this.#lease.send<Api["Wait"]>("wait", { ...wait, step }, withNewKey()),
+      this.#lease.send<Api["Wait"]>(route, { ...wait, step }, withNewKey()),
     );
     if (response.waiting) this.#lease.leave(step);
     return response.outcome as Outcome;

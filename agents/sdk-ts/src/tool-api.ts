@@ -15,12 +15,9 @@ export async function beginCall(lease: Lease, request: ToolRequest): Promise<Per
   const begin = (body: ToolRequest) => send<Api["ToolCallPermit"]>(lease, "tool-calls", body);
   const permit = await begin(request).catch(async (error: unknown) => {
     if (!isUnknownField(error)) throw error;
-    if (request.wait || request.replay === false) {
-      throw needsUpgrade(
-        lease,
-        `the option ${request.wait ? "wait" : "replay"} of tool ${request.tool}`,
-      );
-    }
+    const used = { wait: request.wait, replay: request.replay === false, approver: request.approver };
+    const option = Object.entries(used).find(([, value]) => value)?.[0];
+    if (option) throw needsUpgrade(lease, `the option ${option} of tool ${request.tool}`);
     const { tool, arguments: text, occurrence, effect, approval } = request;
     return {
       ...(await begin({ tool, arguments: text, occurrence, effect, approval })),

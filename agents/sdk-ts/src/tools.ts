@@ -23,6 +23,8 @@ import type { Class } from "./values.js";
 export interface ToolOptions<Input = unknown> extends StepOptions {
   /** Whether a call needs approval, or a function that decides. Either implies `once`. */
   approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
+  /** `customer` asks the task's customer instead of a supervisor. It needs `approval`. */
+  approver?: "customer";
   /** Seconds to wait in place for a decision before the task is suspended. The default is 0. */
   wait?: number;
   /** False runs the tool in every attempt. Use it for tools that only read or set state. */
@@ -33,7 +35,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   task?: Task;
 }
 
-type Settings = Required<Omit<ToolOptions, "approval" | "task">>;
+type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "task">> &
+  Pick<ToolOptions, "approver">;
 
 const MAX_WAIT_SECONDS = 86_400;
 const MAX_REPLAYED_STEPS = 1000;
@@ -56,7 +59,11 @@ export function toolSettings(options: ToolOptions<never>): Settings {
   if (!isList || new Set(classes.map((it) => it.name)).size < new Set(classes).size) {
     throw new TypeError("classes must be an array of classes with different names");
   }
-  return { effect, wait: Math.ceil(wait), replay, classes };
+  const approver: unknown = options.approver;
+  if (approver !== undefined && (approver !== "customer" || !options.approval)) {
+    throw new TypeError('approver must be "customer", together with the option approval');
+  }
+  return { effect, wait: Math.ceil(wait), replay, classes, approver };
 }
 
 export class ToolCall {
@@ -84,6 +91,7 @@ export class ToolCall {
     this.#context = call.replay ? contextIn(context) : undefined;
     this.#request = {
       ...call,
+      approver: call.approval ? call.approver : undefined,
       arguments: text,
       occurrence,
       within: unlessEmpty(lease.parallel.enclosing().map((it) => it.key)),
@@ -124,14 +132,15 @@ export class ToolCall {
           "call is unfinished. Call it outside of steps",
       );
     }
+    if (permit.streamed) lease.stream.replay(this.#work.key);
     return permit;
   }
 
   async #ask(): Promise<Permit> {
     const lease = this.#lease;
     const request = async (): Promise<Permit> => {
+      await lease.flush();
       lease.throwIfEnded();
-      await lease.logs.flush();
       const permit = await beginCall(lease, this.#request);
       this.#scheduleChanges(permit);
       return permit;
@@ -214,6 +223,7 @@ export class ToolCall {
   }
 
   async #finish(record: ToolRecord): Promise<void> {
+    await this.#lease.stream.flush();
     try {
       await finishCall(this.#lease, this.#work.key, record);
     } catch (error) {

@@ -10,6 +10,17 @@ export interface RequestOptions {
   timeoutSeconds?: number;
   /** How long to start further attempts; 0 for one attempt. */
   retrySeconds?: number;
+  headers?: Record<string, string>;
+  signal?: AbortSignal;
+}
+
+interface Exchange<T> {
+  method: string;
+  path: string;
+  body?: object;
+  /** The content type of a successful response. */
+  type: string;
+  read: (response: Response) => T | Promise<T>;
 }
 
 /**
@@ -30,7 +41,8 @@ export class Transport {
       throw new TypeError("the API key must be the one line that `devart agent register` printed");
     }
     this.#url = url.replace(/(\/api)?\/*$/, "");
-    this.#credential = key.includes(".") ? { Authorization: `Bearer ${key}` } : { "X-Agent-Key": key };
+    const isBearer = /^dv[sb]_|\./.test(key);
+    this.#credential = isBearer ? { Authorization: `Bearer ${key}` } : { "X-Agent-Key": key };
     if (project !== undefined) {
       if (!/^[!-~]+$/.test(project)) throw new TypeError('the project must be a name such as "support"');
       this.#credential["X-Devart-Project"] = project;
@@ -39,44 +51,70 @@ export class Transport {
     this.#fetch = (...parameters) => send(...parameters);
   }
 
-  /** Returns the decoded response, which is undefined for status 204. */
-  async request<T>(
-    method: string,
-    path: string,
-    body?: object,
-    options: RequestOptions = {},
-  ): Promise<T> {
-    const headers = new Headers({ ...this.#credential, "Content-Type": "application/json" });
+  /** Returns the decoded response, which is undefined for status 204. A `Blob` is sent as it is. */
+  request<T>(method: string, path: string, body?: object, options: RequestOptions = {}): Promise<T> {
+    const read = async (it: Response) => (it.status === 204 ? undefined : await it.json()) as T;
+    return this.#send({ method, path, body, type: "application/json", read }, options);
+  }
+
+  download(path: string, options: RequestOptions): Promise<ArrayBuffer> {
+    const read = (it: Response) => it.arrayBuffer();
+    return this.#send({ method: "GET", path, type: "application/octet-stream", read }, options);
+  }
+
+  /** Opens an event stream. The time limit and the signal apply until the headers arrive. */
+  open(path: string, options: RequestOptions): Promise<ReadableStream<Uint8Array>> {
+    const read = (it: Response) => it.body as ReadableStream<Uint8Array>;
+    return this.#send({ method: "GET", path, type: "text/event-stream", read }, options);
+  }
+
+  async #send<T>(exchange: Exchange<T>, options: RequestOptions): Promise<T> {
+    const { method, body } = exchange;
+    const headers = new Headers({ ...this.#credential, ...options.headers });
+    if (!(body instanceof Blob)) headers.set("Content-Type", "application/json");
     if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
+    const encoded = body instanceof Blob ? body : body && encode(body);
     // A redirect would carry the key to another server.
-    const init: RequestInit = { method, headers, body: body && encode(body), redirect: "manual" };
+    const init: RequestInit = { method, headers, body: encoded, redirect: "manual" };
     const deadline = performance.now() + (options.retrySeconds ?? this.#retrySeconds) * 1000;
     for (let attempt = 0; ; attempt++) {
+      options.signal?.throwIfAborted();
       try {
-        return (await this.#attempt(path, init, options.timeoutSeconds ?? 15)) as T;
+        return await this.#attempt(exchange, init, options);
       } catch (error) {
+        options.signal?.throwIfAborted();
         const secondsLeft = (deadline - performance.now()) / 1000;
         if (!(error instanceof ApiError && error.transient) || secondsLeft <= 0) throw error;
-        await sleep(Math.min(Math.max(backoff(attempt), error.retryAfterSeconds), secondsLeft));
+        const seconds = Math.max(backoff(attempt), error.retryAfterSeconds);
+        await sleep(Math.min(seconds, secondsLeft), options.signal);
       }
     }
   }
 
-  async #attempt(path: string, init: RequestInit, timeoutSeconds: number): Promise<unknown> {
-    let response: Response;
-    let body: unknown;
+  async #attempt<T>(
+    { path, type, read }: Exchange<T>,
+    init: RequestInit,
+    { timeoutSeconds = 15, signal }: RequestOptions,
+  ): Promise<T> {
+    const request = new AbortController();
+    const abort = () => request.abort(`timeout after ${timeoutSeconds} seconds`);
+    const timer = setTimeout(abort, timeoutSeconds * 1000);
+    signal?.addEventListener("abort", abort);
     try {
-      const signal = AbortSignal.timeout(timeoutSeconds * 1000);
-      response = await this.#fetch(this.#url + path, { ...init, signal });
+      const response = await this.#fetch(this.#url + path, { ...init, signal: request.signal });
+      const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
+      if (response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();
-      const type = response.ok ? "application/json" : "application/problem+json";
-      if (response.headers.get("Content-Type")?.startsWith(type)) body = JSON.parse(text);
+      const isProblem = !response.ok && has("application/problem+json");
+      throw rejection(response, isProblem ? (JSON.parse(text) as Api["Problem"]) : undefined);
     } catch (error) {
+      if (error instanceof ApiError) throw error;
       const reason = String(error instanceof Error ? (error.cause ?? error) : error);
       throw new ApiError("no_answer", 0, `no response from ${this.#url}: ${reason}`);
+    } finally {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
     }
-    if (response.ok && (body !== undefined || response.status === 204)) return body;
-    throw rejection(response, body as Partial<Api["Problem"]> | undefined);
   }
 }
 

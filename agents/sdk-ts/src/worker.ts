@@ -7,6 +7,7 @@ import { Lease } from "./lease.js";
 import { type Outcome, outcomeOfError, report } from "./outcome.js";
 import { backoff, type Logger, onSignals, sleep } from "./runtime.js";
 import type { Api } from "./schema.js";
+import { StreamSender } from "./stream-sender.js";
 import { Task } from "./task.js";
 import type { Transport } from "./transport.js";
 
@@ -38,6 +39,7 @@ export class Worker<Payload> {
   readonly #options: Required<RunOptions>;
   readonly #heartbeat: Heartbeat;
   readonly #completions: Completions;
+  readonly #streams: StreamSender;
   readonly #running = new Set<Lease>();
   readonly #releases: Promise<void>[] = [];
   readonly #stopping = new AbortController();
@@ -60,6 +62,7 @@ export class Worker<Payload> {
       handleSignals: options.handleSignals ?? true,
     };
     this.#completions = new Completions(api);
+    this.#streams = new StreamSender(api);
     this.#heartbeat = new Heartbeat(api, this.#options.heartbeatSeconds, logger, (error) => {
       if (!error && !this.#isStopping()) logger.warn("this agent was deactivated, stopping");
       this.#failure ??= error;
@@ -119,7 +122,9 @@ export class Worker<Payload> {
         continue;
       }
       const tasks = await this.#claim(room);
-      const leases = tasks.map((it) => new Lease(this.api, it, this.logger, this.#stopping.signal));
+      const leases = tasks.map(
+        (it) => new Lease(this.api, it, this.logger, this.#stopping.signal, this.#streams),
+      );
       if (this.#isStopping()) await Promise.all(leases.map((lease) => this.#release(lease)));
       else for (const lease of leases) void this.#work(lease);
     }
@@ -167,7 +172,7 @@ export class Worker<Payload> {
       }
       // A stop does not always keep the task from being claimed again at once.
       if (outcome.action === "release") await sleep(backoff(4), this.#stopping.signal);
-      await lease.logs.flush();
+      await lease.flush();
       await report(lease, outcome, this.#completions, this.logger);
     } catch (error) {
       this.logger.warn(`could not report task ${id}, its lease will expire: ${String(error)}`);
@@ -180,6 +185,7 @@ export class Worker<Payload> {
   async #handle(lease: Lease): Promise<Outcome | undefined> {
     try {
       const result = await withContext({ lease, enclosing: [] }, () => this.handler(new Task(lease)));
+      await lease.stream.flush();
       if (lease.interruption) throw lease.interruption;
       return { action: "status", body: { status: "DONE", result } };
     } catch (error) {

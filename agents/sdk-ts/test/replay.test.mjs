@@ -138,6 +138,9 @@ describe("approvals and waits", SUITE, () => {
     const running = run(handler, { maxTasks: 3 });
     await decide(id, "approve");
     await decide(id, "approve");
+    // A second approval that arrives while the first call runs needs no third attempt.
+    await eventually(async () => (await admin("GET", `/tasks/${id}`)).finished_at);
+    agent.stop();
     await running;
     await assertTask(id, { status: "DONE" });
     assert.deepEqual(sent.sort(), ["a", "b", "slow"]);

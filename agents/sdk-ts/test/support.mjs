@@ -1,10 +1,10 @@
 // The tests need a running API and gateway with the model `mock`; see README.md.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
-import { setTimeout } from "node:timers/promises";
 import { Agent } from "devart";
+import { eventually } from "./process.mjs";
+
+export { eventually, start } from "./process.mjs";
 
 export function setting(name) {
   assert.ok(process.env[name], `${name} is not set; see agents/sdk-ts/README.md`);
@@ -59,14 +59,6 @@ export async function assertTask(id, expected) {
   return task;
 }
 
-export async function eventually(condition) {
-  for (;;) {
-    const value = await condition();
-    if (value) return value;
-    await setTimeout(50);
-  }
-}
-
 /** Waits for a task's pending approval request. */
 export function pending(taskId) {
   return eventually(async () => {
@@ -81,24 +73,4 @@ export async function decide(taskId, decision) {
   const body = { decision, comment: "Ada decided." };
   await call(supervisor, "POST", `/approvals/${approval.id}/decision`, body);
   return approval;
-}
-
-/** Starts an agent as a process that ends with the test at the latest. */
-export function start(test, key, program, parameters, options = {}) {
-  const env = { ...process.env, DEVART_API_KEY: key };
-  delete env.RABBITMQ_URL;
-  const child = spawn(program, parameters, { env, ...options });
-  test.after(() => child.kill("SIGKILL"));
-  const agent = { child, output: "", closed: once(child, "close") };
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on("data", (data) => (agent.output += data));
-  }
-  agent.prints = (pattern) =>
-    eventually(() => {
-      const match = agent.output.match(pattern);
-      assert.ok(match || child.stdout.readable || child.stderr.readable, agent.output);
-      return match;
-    });
-  agent.succeeds = async () => assert.deepEqual(await agent.closed, [0, null], agent.output);
-  return agent;
 }

@@ -1,0 +1,127 @@
+import type { AgentOptions } from "./agent.js";
+import { ApiError } from "./errors.js";
+import { upload } from "./files.js";
+import { taskPath } from "./remote-task.js";
+import { required, variable } from "./runtime.js";
+import type { Api } from "./schema.js";
+import { TaskHandle } from "./task-handle.js";
+import type { TaskRecord } from "./task.js";
+import { Transport } from "./transport.js";
+
+export interface DevartOptions extends Omit<AgentOptions, "apiKey" | "logger"> {
+  /** A service account's key or a user's token. Default: `DEVART_TOKEN` or `DEVART_SERVICE_KEY`. */
+  apiKey?: string;
+}
+
+/** The fields of `POST /api/tasks`, and three more. */
+export interface CreateOptions extends Omit<Api["NewTask"], "title" | "description" | "files"> {
+  /** A capability that the agent must have. */
+  capability?: string;
+  files?: File[];
+  /** An idempotency key: creating the task again returns the first one. */
+  key?: string;
+}
+
+export interface TaskFilter {
+  customer?: string;
+  conversation?: string;
+  status?: Api["TaskStatus"];
+  workflow_run_id?: string;
+  /** The most tasks to return. The default is 50, and `Infinity` returns all. */
+  limit?: number;
+}
+
+interface Page<Item> {
+  items: Item[];
+  next_cursor?: string | null;
+}
+
+const MAX_TITLE_CHARACTERS = 500;
+const MAX_PAGE = 200;
+
+/** An application's connection to devart. Its key must stay on the server. */
+export class Devart {
+  readonly tasks: Tasks;
+  readonly workflows: Workflows;
+  readonly #api: Transport;
+
+  constructor(options: DevartOptions = {}) {
+    const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl", "Devart");
+    const key =
+      options.apiKey ?? variable("DEVART_TOKEN") ?? required("DEVART_SERVICE_KEY", "apiKey", "Devart");
+    if (!/^(dvs_|[\w-]+\.)[!-~]+$/.test(key)) {
+      throw new TypeError("an application needs the key that `devart service-account add` printed");
+    }
+    const project = options.project ?? variable("DEVART_PROJECT");
+    this.#api = new Transport(url, key, options.retrySeconds ?? 30, options.fetch ?? fetch, project);
+    this.tasks = new Tasks(this.#api);
+    this.workflows = new Workflows(this.#api);
+  }
+
+  /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */
+  async emitEvent(name: string, options: Omit<Api["NewEvent"], "name"> = {}): Promise<boolean> {
+    const body: Api["NewEvent"] = { ...options, name };
+    return (await this.#api.request<Api["EmittedEvent"]>("POST", "/api/events", body)).first;
+  }
+}
+
+class Tasks {
+  constructor(private readonly api: Transport) {}
+
+  /** Creates a task. The handler finds the message in `task.message`. */
+  async create(message: string, options: CreateOptions = {}): Promise<TaskHandle> {
+    const { capability, files = [], key = crypto.randomUUID(), ...fields } = options;
+    if (typeof message !== "string") throw new TypeError("a task's message must be a string");
+    const title = Array.from(message.trim()).slice(0, MAX_TITLE_CHARACTERS).join("");
+    const body: Api["NewTask"] = { ...fields, title };
+    if (title !== message) body.description = message;
+    if (capability) body.required_capabilities = [capability, ...(fields.required_capabilities ?? [])];
+    for (const file of files) {
+      if (!(file instanceof File)) throw new TypeError("files must be like new File([bytes], name)");
+      (body.files ??= []).push((await upload(this.api, "/api/files", file.name, file)).id);
+    }
+    const once = { idempotencyKey: key };
+    return new TaskHandle(this.api, await this.api.request("POST", "/api/tasks", body, once));
+  }
+
+  async get(id: string): Promise<TaskHandle> {
+    return new TaskHandle(this.api, await this.api.request("GET", taskPath(id)));
+  }
+
+  /** Lists tasks, newest first. */
+  async list({ limit = 50, ...filter }: TaskFilter = {}): Promise<TaskHandle[]> {
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries<string | undefined>(filter)) {
+      // Ignoring a missing id would list the tasks of all customers.
+      if (value) query.set(name, value);
+      else if (name !== "status") throw new TypeError(`the filter ${name} has no value`);
+    }
+    const tasks: TaskHandle[] = [];
+    for (;;) {
+      query.set("limit", String(Math.min(limit - tasks.length, MAX_PAGE)));
+      const page = await this.api.request<Page<TaskRecord>>("GET", `/api/tasks?${String(query)}`);
+      tasks.push(...page.items.map((it) => new TaskHandle(this.api, it)));
+      if (!page.next_cursor || tasks.length >= limit) return tasks;
+      query.set("cursor", page.next_cursor);
+    }
+  }
+}
+
+class Workflows {
+  constructor(private readonly api: Transport) {}
+
+  /** Starts a run of a workflow's newest active version. `key` is an idempotency key. */
+  async run(
+    name: string,
+    variables: Record<string, unknown> = {},
+    { customer, key = crypto.randomUUID() }: { customer?: string; key?: string } = {},
+  ): Promise<Api["Run"]> {
+    const path = `/api/workflows?limit=${MAX_PAGE}&name=${encodeURIComponent(name)}`;
+    const { items } = await this.api.request<Page<{ id: string; is_active: boolean }>>("GET", path);
+    const workflow = items.find((it) => it.is_active) ?? items[0];
+    if (!workflow) throw new ApiError("not_found", 404, `no workflow has the name ${name}`);
+    const body: Api["NewRun"] = { variables, customer };
+    const once = { idempotencyKey: key };
+    return this.api.request("POST", `/api/workflows/${workflow.id}/trigger`, body, once);
+  }
+}
