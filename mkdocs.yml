@@ -17,6 +17,7 @@ nav:
   - Guides:
       - guides/first-agent.md
       - guides/tools.md
+      - guides/applications.md
       - guides/replay.md
       - guides/recorded-tests.md
       - guides/frameworks.md

@@ -106,7 +106,10 @@ def test_typescript(reader: Reader) -> None:
 
     (reader.home / "writer/fragments.mts").write_text(
         """import { Agent } from "devart";
-        declare const url: string, files: string[];
+        declare const url: string, files: string[], agent: Agent;
+        declare class Customer { id: string }
+        declare function findCustomer(email: string): Promise<Customer>;
+        declare function pay(customer: Customer | undefined, dollars: number): Promise<void>;
         declare function sendEmail(text: string): Promise<void>;
         declare function run(command: string): Promise<void>;
         """

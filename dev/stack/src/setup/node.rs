@@ -34,7 +34,8 @@ const ARCHIVES: [(&str, &str, &str); 2] = [
 ];
 
 /// Folders whose npm packages tests and checks need.
-const OF_TESTS: [&str; 7] = [
+const OF_TESTS: [&str; 8] = [
+    "agents/examples/chat",
     "agents/sdk-ts",
     "dashboards/console",
     "dashboards/console/worker",

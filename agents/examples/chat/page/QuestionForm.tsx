@@ -1,0 +1,41 @@
+import type { Question } from "devart/browser";
+import { Fragment, useState, useTransition } from "react";
+
+interface Props {
+  question: Question;
+  onAnswer: (answer: unknown) => Promise<void>;
+}
+
+export function QuestionForm({ question, onAnswer }: Props) {
+  const [text, setText] = useState("");
+  const [isSending, startSending] = useTransition();
+  const send = (answer: unknown) => startSending(() => onAnswer(answer));
+  if (question.kind === "approval") {
+    return (
+      <section className="question">
+        <h2>Please confirm: {question.tool}</h2>
+        <dl>
+          {Object.entries(question.arguments ?? {}).map(([name, value]) => (
+            <Fragment key={name}>
+              <dt>{name}</dt>
+              <dd>{typeof value === "string" ? value : JSON.stringify(value)}</dd>
+            </Fragment>
+          ))}
+        </dl>
+        <fieldset disabled={isSending}>
+          <button className="primary" onClick={() => send(true)}>Confirm</button>
+          <button onClick={() => send(false)}>Decline</button>
+        </fieldset>
+      </section>
+    );
+  }
+  return (
+    <form className="question" action={() => send(text)}>
+      <label htmlFor={question.id}>{question.text}</label>
+      <fieldset disabled={isSending}>
+        <input id={question.id} value={text} onChange={(it) => setText(it.target.value)} required autoFocus />
+        <button className="primary">Reply</button>
+      </fieldset>
+    </form>
+  );
+}
