@@ -35,10 +35,16 @@ async fn reached(anonymous: &Http, browser: &Http, id: &str) -> Result<BTreeSet<
             let method = method.to_uppercase();
             let response = browser.call(&method, &path, None).await?;
             assert!(!response.text.contains("private-"), "{}", response.text);
+            // Supabase's protocol refuses an invalid token with 403.
             if response.status != 401
+                && !response.text.contains("bad_jwt")
                 && response.status != anonymous.call(&method, &path, None).await?.status
             {
-                assert_eq!(response.header("access-control-allow-origin"), "*");
+                assert_eq!(
+                    response.header("access-control-allow-origin"),
+                    "*",
+                    "{route}"
+                );
                 found.insert(format!("{method} {route}"));
             }
         }

@@ -70,7 +70,11 @@ impl Attempt {
     /// Claims the only task that is on offer.
     pub async fn claim(agent: &Http) -> Result<Option<Self>> {
         let claim = agent.post("/api/tasks/claim", json!({"max_tasks": 2}));
-        let claimed = claim.await?.expect(200);
+        let response = claim.await?;
+        if response.status == 204 {
+            return Ok(None);
+        }
+        let claimed = response.expect(200);
         assert!(claimed["items"][1].is_null(), "{claimed}");
         Ok(claimed["items"].get(0).map(|task| Self {
             agent: agent.clone(),

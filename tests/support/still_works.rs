@@ -125,7 +125,9 @@ async fn a_normal_task_goes_its_way_by_sql(db: &Database) -> Result<()> {
             break;
         }
     }
-    let claimed = claimed.context("the normal task is never handed out")?;
+    let why = sqlx::query_scalar("select devart.why($1) ->> 'why'").bind(id);
+    let why: String = why.fetch_one(&db.owner).await?;
+    let claimed = claimed.context(format!("the normal task is never handed out: {why}"))?;
     settle(&mut session, claimed.hold_id.context("its money")?, "1.5").await?;
     let status: String =
         sqlx::query_scalar("select status from devart.complete_task($1, $2, '{\"b\": 2}')")

@@ -88,6 +88,10 @@ pub const MAY: &[(&str, &str)] = &[
         "--++----++-",
     ),
     ("update devart.tasks set customer = 'a'", "-----------"),
+    (
+        "select devart.equip_new_task((devart.create_task('c', parent_task_id => '{own}')).id, null, null)",
+        "--+++--+++-",
+    ),
     ("delete from devart.task_logs", "-----------"),
     ("select from devart.my_budgets()", "----++++---"),
     ("read: select from devart.task_waits", "-+++----++-"),

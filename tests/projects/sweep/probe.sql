@@ -157,7 +157,8 @@ $$;
 create function sweep.masked(t text) returns text language sql immutable
 return regexp_replace(t,
     '[0-9a-f]{8}-[0-9a-f-]{27}|\d{4}-\d\d-\d\d[ T][\d:.+]+|\d\d:\d\d:\d\d(\.\d+)?'
-    '|[0-9a-f]{32,}|"id": \d+|"(\w*key_id|api_key|code|prefix|row_id|secret)": "[^"]*"', '*', 'g');
+    '|[0-9a-f]{32,}|"id": \d+|"(\w*key_id|api_key|code|prefix|row_id|secret)": "[^"]*"'
+    '|dvb_\d+', '*', 'g');
 
 create function sweep.run() returns table (target text, statement text, outcome text)
 language plpgsql set jit = off as $$
