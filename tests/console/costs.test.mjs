@@ -27,8 +27,18 @@ test("an admin of the installation reads and exports the costs of all projects",
   await admin.getByRole("button", { name: "Export report" }).click();
   assert.equal(
     await readFile(await (await download).path(), "utf8"),
-    "project,model,calls,spent_usd\r\nsales,smart,1,340.000000\r\nsupport,smart,1,12.000000\r\n",
+    "\uFEFFproject,model,calls,spent_usd\r\nsales,smart,1,340.000000\r\nsupport,smart,1,12.000000\r\n",
   );
+});
+
+test("the other exports also tell Excel that they are UTF-8", async () => {
+  await admin.goto("/p/support/costs");
+  for (const position of [0, 1]) {
+    const download = admin.waitForEvent("download");
+    await admin.getByRole("button", { name: "Export CSV" }).click();
+    await admin.getByRole("menuitem").nth(position).click();
+    assert.match(await readFile(await (await download).path(), "utf8"), /^\uFEFF\w+,/);
+  }
 });
 
 test("a project's admin sees its own spending and sets the default per member", async () => {

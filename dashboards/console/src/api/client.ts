@@ -8,6 +8,7 @@ import type { Answer, Method, Optional, PathOf, Request } from "./types";
 
 const READ_TIMEOUT_MS = 20_000;
 const WRITE_TIMEOUT_MS = 60_000;
+const DOWNLOAD_TIMEOUT_MS = 600_000;
 
 interface AnyRequest {
   path?: Record<string, unknown>;
@@ -125,9 +126,10 @@ export const api = {
     path: P,
     ...[given]: Optional<Request<P, "get">>
   ) => {
-    const answer = await send("get", path, given);
+    const answer = await send("get", path, { ...given, isLasting: true, signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS) });
     const link = document.createElement("a");
-    link.href = URL.createObjectURL(await answer.blob());
+    // A blob has the console's origin, so it must never have a type that a browser renders.
+    link.href = URL.createObjectURL(new Blob([await answer.blob()], { type: "application/octet-stream" }));
     link.download = name;
     link.click();
     URL.revokeObjectURL(link.href);

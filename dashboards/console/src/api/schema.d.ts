@@ -666,6 +666,8 @@ export interface paths {
                      *     by project.
                      */
                     all_projects?: boolean;
+                    /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
+                    bom?: boolean;
                     /**
                      * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
                      *     commas. Defaults to `project`.
@@ -769,6 +771,8 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
+                    /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
+                    bom?: boolean;
                     /**
                      * @description One or several of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
                      *     commas. Services when left out.
@@ -1283,8 +1287,10 @@ export interface paths {
                     all_projects?: boolean;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
+                    /** @description Only the budget of this customer. */
+                    customer?: string;
                     limit?: number;
-                    scope?: "agent" | "task" | "run" | "user" | "total" | "project" | "key";
+                    scope?: "agent" | "task" | "run" | "user" | "total" | "project" | "key" | "customer";
                     scope_id?: string;
                 };
                 header?: never;
@@ -1389,6 +1395,64 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/budgets/defaults": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the limits for each customer and task */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["BudgetDefaults"];
+                    };
+                };
+            };
+        };
+        /** Change the limits for each customer and task */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["BudgetDefaultChanges"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["BudgetDefaults"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1714,6 +1778,8 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
+                    /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
+                    bom?: boolean;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
@@ -1778,6 +1844,48 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["EmittedEvent"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Upload an input file */
+        post: {
+            parameters: {
+                query: {
+                    /** @description At most 255 bytes. Only the name of an output file may contain slashes. */
+                    name: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/octet-stream": string;
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskFile"];
                     };
                 };
             };
@@ -2065,7 +2173,7 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     /** @description Only items of this kind. */
-                    kind?: "approval" | "task" | "run" | "schedule" | "stop" | "starved" | "stuck";
+                    kind?: "approval" | "task" | "run" | "schedule" | "stop" | "starved" | "stuck" | "question";
                     limit?: number;
                     /** @description List your snoozed items instead. */
                     snoozed?: boolean;
@@ -3214,6 +3322,7 @@ export interface paths {
                     agent_id?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
+                    customer?: string;
                     /** @description The id of a gateway key. */
                     key_id?: string;
                     limit?: number;
@@ -5706,6 +5815,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/streams": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Write to output streams */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["StreamWrites"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["StreamResults"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks": {
         parameters: {
             query?: never;
@@ -5718,8 +5866,10 @@ export interface paths {
             parameters: {
                 query?: {
                     agent_id?: string;
+                    conversation?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
+                    customer?: string;
                     /**
                      * @description What must have happened to the task in the range: `created` (the default), `finished` or
                      *     `charged`.
@@ -5797,7 +5947,10 @@ export interface paths {
         /** Get a task */
         get: {
             parameters: {
-                query?: never;
+                query?: {
+                    /** @description Respond when the task has ended, or after this many seconds. */
+                    wait_seconds?: number;
+                };
                 header?: never;
                 path: {
                     id: string;
@@ -5863,6 +6016,47 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/access-token": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Create an access token */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["NewAccessToken"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskAccessToken"];
+                    };
+                };
+            };
+        };
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -5935,6 +6129,12 @@ export interface paths {
                     content: {
                         "application/json": components["schemas"]["Task"];
                     };
+                };
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
                 };
             };
         };
@@ -6145,6 +6345,111 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/files": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List a task's files */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskFiles"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Upload an output file */
+        post: {
+            parameters: {
+                query: {
+                    /** @description At most 255 bytes. Only the name of an output file may contain slashes. */
+                    name: string;
+                };
+                header: {
+                    "X-Lease-Token": string;
+                };
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/octet-stream": string;
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskFile"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/files/{file_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Download a file */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    file_id: string;
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/octet-stream": string;
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/fork": {
         parameters: {
             query?: never;
@@ -6217,6 +6522,47 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["GatewayAccess"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/history": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Read a conversation's history */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["TurnsRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Turns"];
                     };
                 };
             };
@@ -6318,6 +6664,43 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["TaskMessages"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/output": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a task's output */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["TaskOutput"];
                     };
                 };
             };
@@ -6439,6 +6822,87 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/questions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Ask a question */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewQuestion"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Wait"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/questions/{question_id}/answer": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Answer a question */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                    question_id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["QuestionAnswer"];
+                };
+            };
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -6960,6 +7424,45 @@ export interface paths {
                 };
             };
         };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/stream": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Follow a task's output */
+        get: {
+            parameters: {
+                query?: never;
+                header?: {
+                    "Last-Event-ID"?: string | null;
+                };
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "text/event-stream": string;
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -10329,6 +10832,25 @@ export interface components {
             period?: components["schemas"]["BudgetPeriod"] | null;
             time_zone?: string | null;
         };
+        /** @description Changes to a project's limits. Omitted fields are unchanged, and null removes a limit. */
+        BudgetDefaultChanges: {
+            customer_budget_period?: components["schemas"]["BudgetPeriod"] | null;
+            customer_budget_usd?: components["schemas"]["Usd"] | null;
+            task_budget_usd?: components["schemas"]["Usd"] | null;
+            /** Format: int32 */
+            task_call_limit?: number | null;
+        };
+        /** @description A project's limits for each customer and each task. Null is no limit. */
+        BudgetDefaults: {
+            customer_budget_period: components["schemas"]["BudgetPeriod"];
+            customer_budget_usd: components["schemas"]["Usd"] | null;
+            task_budget_usd: components["schemas"]["Usd"] | null;
+            /**
+             * Format: int32
+             * @description The paid model calls after which a task waits for approval.
+             */
+            task_call_limit: number | null;
+        };
         /** @description More budget: by an amount, or to an amount; one of the two. */
         BudgetIncrease: {
             amount_usd?: components["schemas"]["Usd"] | null;
@@ -10343,7 +10865,7 @@ export interface components {
          * @description What a budget limits.
          * @enum {string}
          */
-        BudgetScope: "agent" | "task" | "run" | "user" | "total" | "project" | "key";
+        BudgetScope: "agent" | "task" | "run" | "user" | "total" | "project" | "key" | "customer";
         /**
          * @description What can be done to many tasks at once.
          * @enum {string}
@@ -11183,14 +11705,15 @@ export interface components {
             id: string;
             /**
              * @description `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
-             *     `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
-             *     will advance it).
+             *     `starved` (no live agent can claim the task); `stuck` (the task is overdue and nothing will
+             *     advance it); or `question`.
              */
             kind: string;
             /** @description Whether it is your own request and too few other users can approve it. */
             lacks_approvers: boolean;
             /** @description Why you cannot approve it. */
             objection?: string | null;
+            question?: components["schemas"]["Question"] | null;
             since?: components["schemas"]["Timestamp"] | null;
             snoozed_until?: components["schemas"]["Timestamp"] | null;
             /** @description Of the task that it is about; the workflow's or schedule's name. */
@@ -11553,6 +12076,8 @@ export interface components {
             attempt: number | null;
             cost_usd: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
+            /** @description The task's customer, or the header `x-devart-customer`. */
+            customer: string | null;
             /** @description The reply ended at a cap that the gateway had set or lowered. */
             cut_by_cap: boolean;
             /**
@@ -11718,6 +12243,14 @@ export interface components {
             status: components["schemas"]["ServiceState"];
             window_end: components["schemas"]["Timestamp"] | null;
         };
+        /** @description How long an access token lasts. */
+        NewAccessToken: {
+            /**
+             * Format: int32
+             * @description 900 when left out.
+             */
+            expires_in_seconds?: number | null;
+        };
         /** @description An agent to register. */
         NewAgent: {
             /** @description The agent receives tasks whose required capabilities are all in this list. */
@@ -11764,6 +12297,8 @@ export interface components {
         NewBudget: {
             alert_thresholds?: number[];
             budget_usd: components["schemas"]["Usd"];
+            /** @description The application's id of the customer, for the scope `customer`. */
+            customer?: string | null;
             /** @default true */
             hard_limit?: boolean;
             period?: components["schemas"]["BudgetPeriod"];
@@ -11975,6 +12510,21 @@ export interface components {
             name: string;
             period?: components["schemas"]["BudgetPeriod"] | null;
         };
+        /** @description A question to ask. */
+        NewQuestion: {
+            /**
+             * Format: int32
+             * @description A day when left out.
+             */
+            expires_in_seconds?: number | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The JSON Schema of the answer, at most 32 KiB. */
+            schema?: Record<string, never> | null;
+            /** @description The question's name among the task's steps, under which the answer is kept. */
+            step: string;
+            text: string;
+        };
         /** @description The limits to set. One that is null or omitted is removed. */
         NewRateLimit: {
             /** Format: int64 */
@@ -11995,6 +12545,8 @@ export interface components {
         };
         /** @description What a run begins with. */
         NewRun: {
+            /** @description The customer of the run's tasks. */
+            customer?: string | null;
             /** @description As the workflow's `variables_schema` declares them; at most 256 KiB. */
             variables?: unknown;
         };
@@ -12098,6 +12650,7 @@ export interface components {
         };
         /** @description A task to create. */
         NewTask: {
+            budget_usd?: components["schemas"]["Usd"] | null;
             /** @description Tasks of a project with the same key share a limit on how many run at once. */
             concurrency_key?: string | null;
             /**
@@ -12105,11 +12658,20 @@ export interface components {
              * @description The most tasks of that key that run at once; 1 when left out. Requires `concurrency_key`.
              */
             concurrency_limit?: number | null;
+            /**
+             * @description Tasks with the same conversation run one by one, in the order of creation. They must have the
+             *     same customer, and no parent or concurrency key.
+             */
+            conversation?: string | null;
+            /** @description The application's own id of the customer. A child has its parent's. */
+            customer?: string | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
             /** @description At most 64 KiB. */
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
+            /** @description Input files: ids from `POST /api/files`. */
+            files?: string[] | null;
             /**
              * Format: int32
              * @default 3
@@ -12148,6 +12710,8 @@ export interface components {
         NewToolCall: {
             /** @description Whether a user must approve the call. Implies the effect `once`. */
             approval?: boolean;
+            /** @description With `customer`, the task's customer approves the call, as a question. */
+            approver?: string | null;
             /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
             arguments: string;
             effect?: components["schemas"]["StepEffect"];
@@ -12754,14 +13318,15 @@ export interface components {
                 id: string;
                 /**
                  * @description `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
-                 *     `starved` (no live agent can claim the task); or `stuck` (the task is overdue and nothing
-                 *     will advance it).
+                 *     `starved` (no live agent can claim the task); `stuck` (the task is overdue and nothing will
+                 *     advance it); or `question`.
                  */
                 kind: string;
                 /** @description Whether it is your own request and too few other users can approve it. */
                 lacks_approvers: boolean;
                 /** @description Why you cannot approve it. */
                 objection: string | null;
+                question: components["schemas"]["Question"] | null;
                 since: components["schemas"]["Timestamp"] | null;
                 snoozed_until: components["schemas"]["Timestamp"] | null;
                 /** @description Of the task that it is about; the workflow's or schedule's name. */
@@ -12967,6 +13532,8 @@ export interface components {
                 attempt: number | null;
                 cost_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
+                /** @description The task's customer, or the header `x-devart-customer`. */
+                customer: string | null;
                 /** @description The reply ended at a cap that the gateway had set or lowered. */
                 cut_by_cap: boolean;
                 /**
@@ -13157,6 +13724,7 @@ export interface components {
                  * @description How many calls were settled.
                  */
                 calls: number;
+                customer: string | null;
                 /**
                  * Format: date
                  * @example 2027-01-31
@@ -13514,9 +14082,13 @@ export interface components {
                  * @description The most tasks of that key that run at once.
                  */
                 concurrency_limit: number | null;
+                /** @description The conversation of which the task is a turn. */
+                conversation: string | null;
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
                 created_by: string | null;
+                /** @description The application's own id of the customer. */
+                customer: string | null;
                 description: string | null;
                 estimated_cost_usd: components["schemas"]["Usd"] | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
@@ -13559,8 +14131,8 @@ export interface components {
                 traceparent: string | null;
                 trust: components["schemas"]["Trust"];
                 /**
-                 * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
-                 *     `children`.
+                 * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
+                 *     or `question`.
                  */
                 waits_for: string | null;
                 /** @description Why it came back from its last wait, if it waited. */
@@ -13632,12 +14204,16 @@ export interface components {
                 agent_id: string | null;
                 /** Format: uuid */
                 approval_id: string | null;
+                /** @description `customer` if the approval is the customer's confirmation. Null for agents. */
+                approver: string | null;
                 /** @description JSON text. */
                 arguments: string | null;
                 /** Format: int32 */
                 attempt: number | null;
                 cost_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
+                /** @description Who answered that confirmation: `customer`, `service:ID` or `user:ID`. */
+                decided_by: string | null;
                 effect: components["schemas"]["StepEffect"];
                 error: string | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
@@ -14034,6 +14610,28 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @description An open question. */
+        Question: {
+            /** @description The tool's exact arguments. */
+            arguments: unknown;
+            expires_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            id: string;
+            /** @description `question`, or `approval` to confirm a tool call with true or false. */
+            kind: string;
+            /** @description The JSON Schema of the answer. Without one, the answer is a string. */
+            schema: unknown;
+            /** Format: uuid */
+            task_id: string;
+            text: string;
+            /** @description The tool of an approval. */
+            tool: string | null;
+        };
+        /** @description The answer to a question. */
+        QuestionAnswer: {
+            /** @description At most 64 KiB. */
+            answer: unknown;
+        };
         /**
          * @description Limits and their usage. A null limit is unlimited. Usage is null without a limit, or if it
          *     includes projects whose costs the caller may not read.
@@ -14163,6 +14761,7 @@ export interface components {
              * @description How many calls were settled.
              */
             calls: number;
+            customer?: string | null;
             /**
              * Format: date
              * @example 2027-01-31
@@ -14872,6 +15471,8 @@ export interface components {
              *     agent has lost the task.
              */
             status: string;
+            /** @description Present if the replayed original wrote to the task's stream. See `POST /api/streams`. */
+            streamed: boolean;
             /** Format: uuid */
             task_id: string;
             /**
@@ -14944,6 +15545,47 @@ export interface components {
          * @enum {string}
          */
         StopScope: "all" | "agent" | "service" | "run" | "task";
+        /** @description Either `chunk` or `replay`. */
+        StreamItem: {
+            /** @description Any JSON, at most 256 KiB. */
+            chunk?: unknown;
+            /**
+             * @description The key of a step or the id of a tool call that was replayed with `streamed`. It stands for
+             *     the chunks of the original.
+             */
+            replay?: string | null;
+            /** @description The keys of the enclosing steps, and the ids of the enclosing tool calls. */
+            within?: string[] | null;
+        };
+        /** @description The outcome of one write. A refused write stores nothing. */
+        StreamResult: {
+            /** @description `ok`, `lease_lost`, `too_large` or `invalid_argument`. */
+            code: string;
+            detail: string | null;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description The outcome of each write, in the order of the request. */
+        StreamResults: {
+            results: components["schemas"]["StreamResult"][];
+        };
+        /** @description New output of one task. */
+        StreamWrite: {
+            items: components["schemas"]["StreamItem"][];
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description How many items this attempt has sent before. It makes repeating a request safe.
+             */
+            offset: number;
+            /** Format: uuid */
+            task_id: string;
+        };
+        /** @description New output of up to 1,000 tasks. */
+        StreamWrites: {
+            writes: components["schemas"]["StreamWrite"][];
+        };
         /** @description The health of each component. */
         SystemHealth: {
             bridges: components["schemas"]["BridgeHealth"][];
@@ -14973,9 +15615,13 @@ export interface components {
              * @description The most tasks of that key that run at once.
              */
             concurrency_limit: number | null;
+            /** @description The conversation of which the task is a turn. */
+            conversation: string | null;
             created_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             created_by: string | null;
+            /** @description The application's own id of the customer. */
+            customer: string | null;
             description: string | null;
             estimated_cost_usd: components["schemas"]["Usd"] | null;
             finished_at: components["schemas"]["Timestamp"] | null;
@@ -15018,14 +15664,21 @@ export interface components {
             traceparent: string | null;
             trust: components["schemas"]["Trust"];
             /**
-             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time` or
-             *     `children`.
+             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
+             *     or `question`.
              */
             waits_for: string | null;
             /** @description Why it came back from its last wait, if it waited. */
             wake: unknown;
             /** Format: uuid */
             workflow_run_id: string | null;
+        };
+        /** @description A token for a customer's browser. */
+        TaskAccessToken: {
+            expires_at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            task_id: string;
+            token: string;
         };
         /** @description Changes to a task. Omitted fields are unchanged; null clears. */
         TaskChanges: {
@@ -15100,6 +15753,34 @@ export interface components {
             task_id: string;
             to_status: components["schemas"]["TaskStatus"];
         };
+        /** @description A file of a task. */
+        TaskFile: {
+            /** @description As its uploader declared it. */
+            content_type: string;
+            created_at: components["schemas"]["Timestamp"];
+            /**
+             * Format: uuid
+             * @description Derived from the kind, name, type and content.
+             */
+            id: string;
+            /** @description `input` or `output`. */
+            kind: string;
+            name: string;
+            /**
+             * Format: int64
+             * @description In bytes.
+             */
+            size: number;
+            /**
+             * Format: uuid
+             * @description Null for an upload that no task has yet.
+             */
+            task_id: string | null;
+        };
+        /** @description The files of a task, by kind and name. */
+        TaskFiles: {
+            items: components["schemas"]["TaskFile"][];
+        };
         /** @description Why a task is flagged: what it cost, and what others of its kind did then. */
         TaskFlag: {
             cost_usd: components["schemas"]["Usd"];
@@ -15164,6 +15845,19 @@ export interface components {
         TaskMessages: {
             /** @description The newest 100, the newest first. */
             items: components["schemas"]["TaskMessage"][];
+        };
+        /** @description What a customer may see of a task. */
+        TaskOutput: {
+            /** @description Its output files. */
+            files: components["schemas"]["TaskFile"][];
+            question: components["schemas"]["Question"] | null;
+            /** @description Null until the task is DONE. */
+            result: unknown;
+            status: components["schemas"]["TaskStatus"];
+            /** Format: uuid */
+            task_id: string;
+            /** @description `question`, `people`, `money`, `event`, `time` or `children`. */
+            waits_for: string | null;
         };
         /**
          * @description How urgent a task is, in the order in which tasks are claimed.
@@ -15317,12 +16011,16 @@ export interface components {
             agent_id: string | null;
             /** Format: uuid */
             approval_id: string | null;
+            /** @description `customer` if the approval is the customer's confirmation. Null for agents. */
+            approver: string | null;
             /** @description JSON text. */
             arguments: string | null;
             /** Format: int32 */
             attempt: number | null;
             cost_usd: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
+            /** @description Who answered that confirmation: `customer`, `service:ID` or `user:ID`. */
+            decided_by: string | null;
             effect: components["schemas"]["StepEffect"];
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
@@ -15379,6 +16077,8 @@ export interface components {
              */
             occurrence: number;
             result: string | null;
+            /** @description Present if the replayed original wrote to the task's stream. See `POST /api/streams`. */
+            streamed: boolean;
             /**
              * @description `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
              *     give `error` to the model. `busy`: repeat the request when the task's other steps have
@@ -15432,6 +16132,28 @@ export interface components {
         TrustReason: {
             /** @description For the audit log. */
             reason: string;
+        };
+        /** @description An earlier turn of a conversation. */
+        Turn: {
+            description: string | null;
+            files: components["schemas"]["TaskFile"][];
+            payload: unknown;
+            result: unknown;
+            /** Format: uuid */
+            task_id: string;
+            title: string;
+        };
+        /** @description A page of turns, newest first. */
+        Turns: {
+            items: components["schemas"]["Turn"][];
+            next_cursor: string | null;
+        };
+        /** @description Which earlier turns to read. */
+        TurnsRequest: {
+            /** @description `next_cursor` of the previous page. */
+            cursor?: string | null;
+            /** Format: uuid */
+            lease_token: string;
         };
         /** @description Why a task's cost is expected. */
         UnflagReason: {
@@ -15535,7 +16257,7 @@ export interface components {
         Vote: "approve" | "substitute" | "reject" | "revise" | "delegate";
         /** @description Whether a task waits. */
         Wait: {
-            /** @description Why it is over: `reason` is event, time, children, approval or expired. */
+            /** @description Why it is over: `reason` is event, time, children, approval, answer or expired. */
             outcome: unknown;
             /** Format: uuid */
             task_id: string;

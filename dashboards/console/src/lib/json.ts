@@ -89,9 +89,12 @@ function inShort(text: string): string {
  */
 export const freeMembers: ReadonlySet<string> = new Set([
   "after",
+  "answer",
   "app_metadata",
+  "arguments",
   "before",
   "catalog",
+  "chunk",
   "configuration",
   "default_value",
   "definition",

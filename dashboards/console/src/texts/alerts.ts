@@ -19,6 +19,7 @@ const scopes: Record<string, string> = {
   task: "task",
   run: "workflow run",
   user: "user",
+  customer: "customer",
 };
 
 /** `name`: of its subject, for a payload that has only the id. */
@@ -149,7 +150,7 @@ function subject(it: Payload): string {
 
 function about(kind: string, id: unknown): Pick<Told, "about"> {
   // Budgets call people users.
-  return typeof id === "string" && kind !== "total" ? { about: { kind: kind === "user" ? "person" : kind, id } } : {};
+  return typeof id === "string" && kind !== "total" && kind !== "customer" ? { about: { kind: kind === "user" ? "person" : kind, id } } : {};
 }
 
 function text(value: unknown): string {

@@ -24,7 +24,7 @@ export const texts = {
     ["escape", "Close"],
   ],
   you: "You",
-  actors: { user: "User", service: "Service account" } as Record<string, string>,
+  actors: { user: "User", service: "Service account", customer: "Customer" } as Record<string, string>,
   account: "Account",
   signOut: "Sign out",
   signedInAs: (role: string) => `Signed in as ${role}`,

@@ -47,6 +47,7 @@ export const texts = {
   noModel: "an unnamed model",
   caller: "Caller",
   keyNamed: (name: string | null) => (name === null ? "A member's key" : `Key ${name}`),
+  customer: "Customer",
   tags: "Tags",
   modelTest: "Model test",
   statusCode: "HTTP status",

@@ -5,7 +5,7 @@ export const texts = {
   ledger: "Ledger",
 
   report: "Report",
-  reportGroups: { project: "Project", user: "User", key: "Key", model: "Model", month: "Month", tag: "Tag" },
+  reportGroups: { project: "Project", user: "User", key: "Key", customer: "Customer", model: "Model", month: "Month", tag: "Tag" },
   noGroup: (group: string) => `No ${group}`,
   tagName: "Tag name",
   exampleTag: "customer",

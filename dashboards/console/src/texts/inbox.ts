@@ -24,6 +24,7 @@ export const texts = {
     approvals: "Approvals",
     money: "Budgets",
     questions: "Agent actions",
+    answers: "Questions",
     failed: "Failed",
     stuck: "Stuck",
   },
@@ -44,7 +45,7 @@ export const texts = {
 
   empty: "Your inbox is empty",
   emptyBody:
-    "Approval requests, over-budget tasks and failures appear here, oldest first. This command requests an approval:",
+    "Approval requests, questions, over-budget tasks and failures appear here, oldest first. This command requests an approval:",
   emptyPart: "No items of this type",
   emptySnoozed: "No snoozed items",
   showAll: "Show all",
@@ -74,6 +75,10 @@ export const texts = {
   activate: "Activate schedule",
   release: "Resume all work",
   resume: "Resume",
+  answer: "Answer",
+  sendAnswer: "Send answer",
+  confirm: "Confirm for the customer",
+  decline: "Decline for the customer",
   cancelTask: "Cancel task",
 
   done: {
@@ -85,6 +90,9 @@ export const texts = {
     happened: "Confirmed",
     reuse: "Using the earlier result",
     repeat: "Allowed to run too",
+    answer: "Answered",
+    confirm: "Confirmed",
+    decline: "Declined",
     seen: "Dismissed",
     delegate: "Delegated",
     snooze: "Snoozed",
@@ -107,6 +115,10 @@ export const texts = {
   amountLabel: "Amount to approve",
   amountHint: "Replaces the requested amount. Limits are raised so that the task can spend this much more.",
   amountMissing: "Enter an amount above zero",
+  answerMissing: "Enter an answer",
+  answerSchema: "Answer's schema",
+  confirmationTitle: "The customer is asked to confirm this call",
+  confirmationBody: "They answer in your application, so you need not act. An answer given here is recorded under your name.",
   personLabel: "Delegate to",
   personMissing: "Choose a user",
   noPeople: "There are no other approvers.",
@@ -179,6 +191,7 @@ export const texts = {
 
   task: "Related task",
   taskTitle: "Title",
+  customer: "Customer",
   openTask: "Open task",
   description: "Description",
   payload: "Payload",
@@ -200,6 +213,10 @@ export const texts = {
     `“Raise budget” raises the limit of ${service} from ${formatMoneyPair(from, to).join(" to ")} until the budget resets.`,
   raisesOthers:
     "“Raise budget” raises each exceeded limit by the missing amount until that budget resets.",
+  allowCalls: "Allow more calls",
+  moreCalls: "Additional calls",
+  atCallLimit: (limit: number) =>
+    `The task has reached its limit on paid model calls. Check its timeline for a loop before you allow ${formatCount(limit)} more.`,
   rejectCancels: "Rejecting cancels the task.",
   window: "Resets",
 

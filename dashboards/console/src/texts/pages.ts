@@ -8,7 +8,7 @@ export const texts = {
   calls: { title: "Calls", about: "Model calls, with their messages, tokens and cost" },
   keys: { title: "Keys", about: "Gateway keys for you and for applications" },
   tools: { title: "Tools", about: "MCP servers that agents call through the gateway" },
-  inbox: { title: "Inbox", about: "Approvals and failures that need a decision" },
+  inbox: { title: "Inbox", about: "Approvals, questions and failures that need a decision" },
   overview: { title: "Overview" },
   tasks: { title: "Tasks", about: "Units of work for agents" },
   workflows: { title: "Workflows", about: "Reusable graphs of task templates" },

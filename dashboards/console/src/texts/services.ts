@@ -1,4 +1,4 @@
-import { postCommand } from "@/lib/format";
+import { formatCount, postCommand } from "@/lib/format";
 
 export const texts = {
   title: "Services",
@@ -166,6 +166,24 @@ export const texts = {
   setMemberBudget: "Set default",
   perPeriod: (money: string, period: string) => (period === "none" ? money : `${money} per ${period}`),
 
+  defaults: {
+    title: "Limits for customers and tasks",
+    body: "A task that reaches a limit waits in the inbox. Leave a field empty for no limit.",
+    set: "Set limits",
+    customer: "Budget per customer",
+    customerHint: "For each customer without a budget of their own.",
+    task: "Budget per task",
+    taskHint: "Includes child tasks. Only an admin can give a task more.",
+    callLimit: "Paid model calls per task",
+    callLimitHint: "Replayed calls do not count.",
+    perCustomer: (limit: string) => `Per customer: ${limit}`,
+    perTask: (limit: string) => `Per task: ${limit}`,
+    calls: (count: number) => (count === 1 ? "1 paid call" : `${formatCount(count)} paid calls`),
+    unlisted: "Filter by scope to list customers on the default budget, and budgets that were created with a task.",
+    afterDelete: "If the project has a default per customer, that applies again.",
+  },
+
+  customerId: "Customer ID",
   scope: "Scope",
   allSpending: "All spending",
   scopes: {
@@ -176,6 +194,7 @@ export const texts = {
     run: "Workflow run",
     user: "User",
     key: "Key",
+    customer: "Customer",
   },
   scopeHints: {
     total: "Limits the combined spending on all models and services.",
@@ -184,6 +203,7 @@ export const texts = {
     run: "Limits the run's tasks and their child tasks.",
     user: "Limits the user's personal keys and the tasks that they create in this project. Agents that the user registered are not covered.",
     key: "Limits the calls made with a gateway key.",
+    customer: "Limits one customer's tasks and calls. It replaces the default, or the budget that they have.",
     project: "Limits everything spent in this project, by any agent or key.",
   },
   whose: "Applies to",
@@ -197,7 +217,7 @@ export const texts = {
   share: (used: number, limit: number) => (limit > 0 ? `${Math.round((100 * used) / limit)}%` : "–"),
   noBudgets: "No additional budgets",
   noBudgetsBody:
-    "Each service has its own budget. You can also limit total spending, a project, an agent, a task, a workflow run, a user or a key. This command limits your own tasks:",
+    "Each service has its own budget. You can also limit total spending, a project, an agent, a task, a workflow run, a user, a key or a customer. This command limits your own tasks:",
   noBudgetsCommand: (apiUrl: string, me: string) =>
     postCommand(
       `${apiUrl}/api/budgets`,

@@ -20,10 +20,14 @@ export const texts = {
   agent: "Agent",
   service: "Service",
   run: "Workflow run",
+  customer: "Customer",
+  conversation: "Conversation",
   flagged: "Cost outlier",
   outside: "Trust",
   trusts: { internal: "Trusted", external: "Untrusted" },
   attempts: "Attempts",
+  // An attempt that ends in a wait uses no retry.
+  attemptsOf: (attempts: number, retries: number, most: number) => `${attempts} (retries used: ${Math.min(retries, most)} of ${most})`,
   created: "Created",
   finished: "Finished",
 
@@ -151,6 +155,8 @@ export const texts = {
     people: "A user's decision",
   },
   needsDecision: "This task is waiting for an approval",
+  needsAnswer: "This task is waiting for an answer",
+  needsConfirmation: "This task is waiting for its customer to confirm a call",
   decide: "Review in the inbox",
 
   pullRequest: {
@@ -213,12 +219,21 @@ export const texts = {
   sandboxes: "Sandboxes",
   tabs: {
     timeline: "Timeline",
+    output: "Output",
     logs: "Logs",
     data: "Data",
     messages: "Deliveries",
     costs: "Costs",
     history: "History",
   },
+  output: {
+    notYet: "Nothing has been streamed yet. An agent writes here with sdk.stream().",
+    none: "No streamed output. It is kept for a day after a task ends.",
+    others: "JSON chunks",
+  },
+  files: { title: "Files", input: "Input", output: "Output", download: (name: string) => `Download ${name}` },
+  question: { title: "Question", asked: "Asked", answer: "Answer", by: "Answered by", expired: "None, the question expired" },
+  turns: { earlier: "Show earlier turns", newer: "Show new turns", current: "This task" },
   logs: {
     none: "Nothing has been logged for this task.",
     earlier: "Show earlier lines",
@@ -248,6 +263,7 @@ export const texts = {
   steps: "Step results",
   wake: "Reason for resuming",
 
+  budget: "Budget",
   total: "Total",
   own: "This task",
   children: "Child tasks",

@@ -1,5 +1,7 @@
 import { devartCommand } from "@/lib/format";
 
+const answeredBy = (who: string | null) => (who === "customer" ? "by the customer" : "on the customer's behalf");
+
 export const texts = {
   title: "Tools",
   none: "No tool servers yet",
@@ -59,6 +61,11 @@ export const texts = {
   replayed: "Replayed: the tool did not run again.",
   reused: "Not run: the earlier result was used",
   approvalOf: (tool: string) => `Approval of ${tool}`,
+  confirmationOf: (tool: string) => `Confirmation of ${tool}`,
+  confirmationRequested: "Customer asked to confirm",
+  confirmed: (who: string | null) => `Confirmed ${answeredBy(who)}`,
+  declined: (who: string) => `Declined ${answeredBy(who)}`,
+  answeredBy: "Answered by",
   outcomes: {
     running: "Running",
     succeeded: "Succeeded",

@@ -21,6 +21,7 @@ const matters: Record<Matter, State> = {
   allowance: "person",
   grant: "person",
   item: "person",
+  question: "person",
   failed: "failed",
   run: "failed",
   schedule: "failed",
@@ -46,7 +47,14 @@ export function repeatedCalls({ approval }: Pick<InboxItem, "approval">): string
   return ((approval?.detail ?? {}) as { repeats?: string[] }).repeats ?? [];
 }
 
-export function matterWord(item: Pick<InboxItem, "kind" | "approval">): string {
+/** For a task that has reached the limit on its paid calls: that limit. */
+export function callLimitOf({ approval }: Pick<InboxItem, "approval">): number | undefined {
+  return approval?.subject === "budget" ? ((approval.detail ?? {}) as { call_limit?: number }).call_limit : undefined;
+}
+
+export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question">): string {
+  if (item.question?.kind === "approval") return texts.confirmation;
+  if (callLimitOf(item)) return texts.callLimit;
   if (repeatedCalls(item).length > 0) return texts.repeatedCall;
   return toolOf(item) ? texts.toolCall : texts.matters[matterOf(item)];
 }
@@ -59,6 +67,7 @@ export function matterMark(item: Pick<InboxItem, "kind" | "approval">): State {
 export function itemTitle(item: InboxItem): string {
   const { approval } = item;
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
+  if (item.question) return firstLine(item.question.text) ?? matterWord(item);
   const tool = toolOf(item);
   // Its summary speaks of approving and rejecting, which have other names here.
   if (tool && repeatedCalls(item).length > 0) return texts.mayRepeat(tool.name);

@@ -10,6 +10,7 @@ export function isWait(name: string | null): name is Wait {
 }
 
 /** What a task waits for; null when it does not, or when nobody here may know. */
-export function waitWord({ waits_for: wait }: { waits_for: string | null }): string | null {
-  return isWait(wait) ? waitWords[wait] : null;
+export function waitWord({ status, waits_for: wait }: { status: string; waits_for: string | null }): string | null {
+  // A live update changes a row's status, but not its waits_for.
+  return (status === "WAITING" || status === "AWAITING_APPROVAL") && isWait(wait) ? waitWords[wait] : null;
 }

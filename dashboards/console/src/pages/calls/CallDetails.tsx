@@ -15,6 +15,7 @@ import {
   Money,
   Time,
 } from "@/ui";
+import { CustomerLink } from "@/ui/customer-link";
 import { ForkButton } from "@/ui/fork-task";
 import { callMark, callTitle, callWord, usageOf } from "@/ui/model-call";
 import { requestMessages, responseMessages } from "./conversation";
@@ -114,6 +115,7 @@ function Facts({ call }: { call: Call }) {
         call.key_id
           ? [texts.caller, texts.keyNamed(call.key)]
           : [texts.agent, call.agent_id ? <EntityLink key="" kind="agent" id={call.agent_id} /> : texts.modelTest],
+        call.customer && [texts.customer, <CustomerLink key="" to="/calls" customer={call.customer} />],
         call.tags && [texts.tags, Object.entries(call.tags).map((tag) => tag.join("=")).join(", ")],
         (call.status_code ?? 0) >= 400 && [texts.statusCode, call.status_code],
         call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],

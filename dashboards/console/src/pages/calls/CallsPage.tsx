@@ -1,5 +1,5 @@
 import { api } from "@/api";
-import { choice, entity, EntityLink, FilterBar, Page, PageLink, period, useFilters } from "@/app";
+import { choice, entity, EntityLink, FilterBar, Page, PageLink, period, useFilters, value } from "@/app";
 import { parseRange } from "@/lib/periods";
 import { useList } from "@/live";
 import { texts } from "@/texts/calls";
@@ -24,6 +24,7 @@ const fields = {
   service_id: entity(texts.model, "service", findModels),
   agent_id: entity(texts.agent, "agent", findAgents),
   task_id: entity(texts.task, "task", findTasks),
+  customer: value(texts.customer),
   outcome: choice(
     texts.outcome,
     Object.entries(texts.outcomes).map(([value, label]) => ({ value: value as ModelCall["outcome"], label })),

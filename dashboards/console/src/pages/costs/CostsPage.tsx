@@ -39,13 +39,13 @@ function Export({ period }: { period: Period }) {
   const usage = useAction({
     run: () =>
       api.download(name("spending"), "/api/analytics/service-usage/csv", {
-        query: { by: groups, ...period },
+        query: { by: groups, ...period, bom: true },
       }),
     touches: [],
     done: texts.exported,
   });
   const ledger = useAction({
-    run: () => api.download(name("ledger"), "/api/charges/csv", { query: period }),
+    run: () => api.download(name("ledger"), "/api/charges/csv", { query: { ...period, bom: true } }),
     touches: [],
     done: texts.exported,
   });

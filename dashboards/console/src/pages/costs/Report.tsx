@@ -25,12 +25,12 @@ import { ProjectBudgets } from "./ProjectBudgets";
 type Row = Schemas["ReportRow"];
 type Group = keyof typeof texts.reportGroups;
 
-const groups = (["project", "user", "key", "model", "month", "tag"] as const).map((value) => ({
+const groups = (["project", "user", "key", "customer", "model", "month", "tag"] as const).map((value) => ({
   value,
   label: texts.reportGroups[value],
 }));
 
-/** Spending by project, user, key, model, month or tag. */
+/** Spending by project, user, key, customer, model, month or tag. */
 export function Report({ period }: { period: Period }) {
   const readsAll = useCan()("billing");
   const isMember = !!useMe()?.role;
@@ -44,7 +44,9 @@ export function Report({ period }: { period: Period }) {
   const report = useList("/api/analytics/report", { query });
   const download = useAction({
     run: () =>
-      api.download(`devart-costs-${period.since}-${period.until}.csv`, "/api/analytics/report/csv", { query }),
+      api.download(`devart-costs-${period.since}-${period.until}.csv`, "/api/analytics/report/csv", {
+        query: { ...query, bom: true },
+      }),
     touches: [],
     done: texts.exported,
   });
@@ -80,7 +82,7 @@ export function Report({ period }: { period: Period }) {
             caption={texts.report}
             columns={[...shown.map((it) => nameColumn(it, it === group)), ...figures]}
             rows={report.rows}
-            rowKey={(row) => writeJson([row.project, row.user_id, row.key_id, row.model, row.month, row.tag])}
+            rowKey={(row) => writeJson([row.project, row.user_id, row.key_id, row.customer, row.model, row.month, row.tag])}
           />
         )}
         {report.hasMore && (

@@ -3,9 +3,10 @@ import { Account, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
-import { type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
+import { callLimitOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
+import { QuestionAsked } from "./QuestionAsked";
 import { TaskContent } from "./TaskContent";
 import { ToolAsked } from "./ToolAsked";
 
@@ -17,11 +18,17 @@ interface ContentProps {
 
 /** What somebody has to know to decide: first what would happen, then where it comes from. */
 export function Content({ item, task, isLoading }: ContentProps) {
-  const { approval } = item;
+  const { approval, question } = item;
   const title = isAboutTask(item) && !toolOf(item) ? texts.exactlyTask : texts.task;
   return (
     <>
-      {approval ? <Asked approval={approval} /> : <Trouble item={item} />}
+      {question ? (
+        <QuestionAsked question={question} known={itemTitle(item)} />
+      ) : approval ? (
+        <Asked approval={approval} />
+      ) : (
+        <Trouble item={item} />
+      )}
       {task && (
         <TaskContent task={task} title={title} known={itemTitle(item)} isExact={isAboutTask(item)} />
       )}
@@ -35,6 +42,8 @@ const exactly: Record<string, string> = { grant: texts.exactlyGrant, item: texts
 function Asked({ approval }: { approval: Schemas["Approval"] }) {
   const tool = toolOf({ approval });
   if (tool) return <ToolAsked approval={approval} {...tool} />;
+  const callLimit = callLimitOf({ approval });
+  if (callLimit) return <p className="text-base">{texts.atCallLimit(callLimit)} {texts.rejectCancels}</p>;
   return (
     <>
       {approval.subject === "budget" && <MoneyAsked approval={approval} />}

@@ -2,8 +2,10 @@ import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState 
 import { isSameJson, type Schemas, useMe, useQuery } from "@/api";
 import { useKeys } from "@/app";
 import { texts } from "@/texts/inbox";
-import { Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, Textarea } from "@/ui";
+import { Button, Combobox, JsonInput, Keys, Labelled, MoneyInput, SchemaFields, Textarea } from "@/ui";
+import { variablesOf } from "@/ui/variables";
 import type { InboxItem } from "@/ui/waiting";
+import { answerForm } from "./answer-form";
 import { refusalOf } from "./budget";
 import { type Choice, needsTask } from "./choices";
 import { peopleQuery } from "./inbox";
@@ -29,7 +31,7 @@ export function Decide(props: DecideProps) {
   const { item, choices, open, isBusy, blocked, choose } = props;
   if (open) return <Said key={open.wish} {...props} choice={open} />;
   // Where two answers are as likely, none is suggested.
-  const primary = choices.some(({ wish }) => wish === "happened") ? null : "yes";
+  const primary = choices.some(({ wish }) => wish === "happened") ? null : item.question ? "answer" : "yes";
   return (
     <div className="flex flex-wrap items-center gap-2">
       {choices.map((choice) => (
@@ -71,6 +73,8 @@ function Said(props: DecideProps & { choice: Choice }) {
       return <Service {...props} />;
     case "payload":
       return <Payload {...props} />;
+    case "answer":
+      return <QuestionAnswer {...props} />;
     case "amount":
       return <Amount {...props} />;
     default:
@@ -93,7 +97,7 @@ function Frame({ props, missing, send, action, children }: FrameProps) {
   const back = () => props.choose(null);
   useKeys({ escape: back });
   const ref = useRef<HTMLDivElement>(null);
-  useEffect(() => ref.current?.querySelector<HTMLElement>("textarea, [type=number], [role=combobox]")?.focus(), []);
+  useEffect(() => ref.current?.querySelector<HTMLElement>("textarea, input, [role=combobox]")?.focus(), []);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
@@ -162,6 +166,26 @@ function Amount(props: DecideProps & { choice: Choice }) {
       <Labelled id={id} label={texts.amountLabel} hint={texts.amountHint} error={null}>
         <MoneyInput id={id} value={usd} onChange={setUsd} onFocus={({ target }) => target.select()} className="w-40" />
       </Labelled>
+    </Frame>
+  );
+}
+
+function QuestionAnswer(props: DecideProps & { choice: Choice }) {
+  const { choice, item, answer } = props;
+  const { schema, initial } = answerForm(item.question?.schema);
+  const [values, setValues] = useState(initial);
+  const fields = useRef<HTMLDivElement>(null);
+  const send = () => {
+    // A field with invalid JSON still has its last valid value.
+    const broken = fields.current?.querySelector<HTMLElement>("[data-broken]");
+    if (broken) broken.focus();
+    else answer({ item, wish: choice.wish, value: values.answer });
+  };
+  return (
+    <Frame props={props} action={texts.sendAnswer} missing={values.answer === undefined && texts.answerMissing} send={send}>
+      <div ref={fields} className="scroll-slim -m-1 max-h-[40vh] overflow-y-auto p-1">
+        <SchemaFields schema={schema} value={values} onChange={(next) => setValues(variablesOf(next))} />
+      </div>
     </Frame>
   );
 }

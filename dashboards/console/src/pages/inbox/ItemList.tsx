@@ -142,7 +142,7 @@ function Row({ item, isChosen, isReached, outcome, choose }: RowProps) {
 /** The moment that matters most about it. */
 function When({ item }: { item: InboxItem }) {
   const now = useNow(false);
-  const expires_at = item.approval?.expires_at;
+  const expires_at = (item.approval ?? item.question)?.expires_at;
   if (item.snoozed_until) {
     return (
       <>

@@ -4,7 +4,7 @@ import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { type InboxItem, itemTitle, matterMark, matterWord, toolOf } from "@/ui/waiting";
+import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
@@ -137,8 +137,11 @@ function Facts({ item, approval, task }: FactsProps) {
     approval.eligible_role === "admin"
       ? texts.onlyAdmins
       : approval.eligible_people && texts.onlyPeople(approval.eligible_people.length);
+  const callLimit = callLimitOf(item);
   const facts: [name: string, value: ReactNode, note?: string | null][] = [
-    [approval.subject === "budget" ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
+    callLimit
+      ? [texts.moreCalls, callLimit]
+      : [approval.subject === "budget" ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
     [texts.by, <Account id={approval.requested_by} />],
     [texts.votes, texts.votesOf(item.votes, approval.quorum), asked],
     [texts.ends, <Ends approval={approval} />, texts.endsHint],

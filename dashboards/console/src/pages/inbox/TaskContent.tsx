@@ -3,6 +3,7 @@ import { apiQuery, isSameJson, type Schemas, useQuery, writeJson } from "@/api";
 import { Account, EntityLink, EntityName, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Json, KeyValues, Money } from "@/ui";
+import { CustomerLink } from "@/ui/customer-link";
 import { ExactText } from "@/ui/exact-text";
 
 interface TaskContentProps {
@@ -29,6 +30,7 @@ export function TaskContent({ task, title, known, isExact = false }: TaskContent
       <KeyValues
         items={[
           task.title !== known && [texts.taskTitle, task.title],
+          task.customer && [texts.customer, <CustomerLink customer={task.customer} />],
           !!task.service_id && [texts.service, <EntityName kind="service" id={task.service_id} />],
           task.estimated_cost_usd != null && [
             texts.estimate,

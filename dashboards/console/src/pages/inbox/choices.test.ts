@@ -52,3 +52,10 @@ test("a possible repeat has its own keys, and no comment to type", () => {
   expect(choicesOf(item, true)[0]).toMatchObject({ label: "Use the earlier result", asks: "nothing" });
   expect(keysOf({ ...item, decisions: [] })).toEqual(["z"]);
 });
+
+test("only supervisors answer questions, and the key that approves never decides for a customer", () => {
+  const question = (kind: string) => ({ ...other, kind: "question", question: { kind } }) as InboxItem;
+  expect(keysOf(question("question"))).toEqual(["a", "z"]);
+  expect(keysOf(question("question"), false)).toEqual(["z"]);
+  expect(keysOf(question("approval"))).toEqual(["shift+a", "shift+r", "z"]);
+});

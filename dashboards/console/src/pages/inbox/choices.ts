@@ -1,6 +1,6 @@
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
-import { matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
+import { callLimitOf, matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
@@ -13,6 +13,9 @@ export type Wish =
   | "happened"
   | "reuse"
   | "repeat"
+  | "answer"
+  | "confirm"
+  | "decline"
   | "seen"
   | "delegate"
   | "snooze"
@@ -23,7 +26,7 @@ export interface Choice {
   keys: string;
   label: string;
   /** What has to be said with it, before it is sent. */
-  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload" | "amount";
+  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload" | "amount" | "answer";
 }
 
 const keys: Record<Wish, string> = {
@@ -36,6 +39,10 @@ const keys: Record<Wish, string> = {
   reuse: "u",
   // Not "a": approving one item after another must not repeat a side effect.
   repeat: "shift+a",
+  answer: "a",
+  // With Shift, so that working through the inbox does not decide for a customer by accident.
+  confirm: "shift+a",
+  decline: "shift+r",
   seen: "x",
   delegate: "d",
   snooze: "z",
@@ -74,13 +81,14 @@ function votes(item: InboxItem): Choice[] {
   }
   const isOwn = decisions.length === 1 && may("reject");
   const wasTried = subject === "step" && triesOf(item) > 0;
-  const yes = texts.approve[matterOf(item)] ?? texts.approveOther;
+  const isCallLimit = callLimitOf(item) !== undefined;
+  const yes = isCallLimit ? texts.allowCalls : (texts.approve[matterOf(item)] ?? texts.approveOther);
   const [again, happened] = toolOf(item) ? [texts.callAgain, texts.callHappened] : [texts.beginAgain, texts.happened];
   return [
     may("approve") && choice("yes", wasTried ? again : yes),
-    may("approve") && subject === "budget" && choice("amount", texts.changeAmount, "amount"),
+    may("approve") && subject === "budget" && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
     may("approve") && wasTried && choice("happened", happened),
-    may("substitute") && choice("other", texts.substitute, "service"),
+    may("substitute") && !isCallLimit && choice("other", texts.substitute, "service"),
     may("reject") && choice("no", isOwn ? texts.withdraw : texts.reject, "reason"),
     may("revise") && choice("back", texts.revise, "reason"),
     delegate,
@@ -101,6 +109,10 @@ function remedies(item: InboxItem): Choice[] {
         choice("back", texts.editTask, "payload"),
         choice("seen", texts.acknowledge),
       ];
+    case "question":
+      return item.question?.kind === "approval"
+        ? [choice("confirm", texts.confirm), choice("decline", texts.decline)]
+        : [choice("answer", texts.answer, "answer")];
     case "run":
       return [choice("yes", texts.retryRun)];
     case "schedule":

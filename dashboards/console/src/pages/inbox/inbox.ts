@@ -18,15 +18,24 @@ export function inboxQuery(isSnoozed: boolean) {
   return {
     queryKey: ["inbox", "all", { isSnoozed }],
     queryFn: async ({ signal }: { signal: AbortSignal }): Promise<Waiting> => {
-      const items: InboxItem[] = [];
-      let cursor: string | undefined;
-      do {
-        const query = { limit: PAGE_ITEMS, cursor, ...(isSnoozed && { snoozed: true }) };
-        const page: Answer<"/api/inbox", "get"> = await api.get("/api/inbox", { query, signal });
-        items.push(...page.items);
-        cursor = page.next_cursor ?? undefined;
-      } while (cursor !== undefined && items.length < MOST_ITEMS);
-      return { items, hasMore: cursor !== undefined };
+      const all = await oldest(isSnoozed, signal);
+      if (!all.hasMore || !all.items.some(({ kind }) => kind === "question")) return all;
+      // Questions that customers have left open must not hide approvals and failed tasks.
+      const urgent = await Promise.all((["approval", "task"] as const).map((kind) => oldest(isSnoozed, signal, kind)));
+      const byId = new Map([all, ...urgent].flatMap(({ items }) => items).map((item) => [item.id, item]));
+      return { items: [...byId.values()], hasMore: true };
     },
   };
+}
+
+async function oldest(isSnoozed: boolean, signal: AbortSignal, kind?: "approval" | "task"): Promise<Waiting> {
+  const items: InboxItem[] = [];
+  let cursor: string | undefined;
+  do {
+    const query = { limit: PAGE_ITEMS, cursor, kind, ...(isSnoozed && { snoozed: true }) };
+    const page: Answer<"/api/inbox", "get"> = await api.get("/api/inbox", { query, signal });
+    items.push(...page.items);
+    cursor = page.next_cursor ?? undefined;
+  } while (cursor !== undefined && items.length < MOST_ITEMS);
+  return { items, hasMore: cursor !== undefined };
 }

@@ -2,7 +2,7 @@ import type { InboxItem, Matter } from "@/ui/waiting";
 import { matterOf } from "@/ui/waiting";
 
 /** What the list can be narrowed to. */
-export const parts = ["approvals", "money", "questions", "failed", "stuck"] as const;
+export const parts = ["approvals", "money", "questions", "answers", "failed", "stuck"] as const;
 export type Part = (typeof parts)[number];
 
 const partOf: Record<Matter, Part> = {
@@ -15,6 +15,7 @@ const partOf: Record<Matter, Part> = {
   publish: "questions",
   sandbox: "questions",
   step: "questions",
+  question: "answers",
   failed: "failed",
   run: "failed",
   schedule: "failed",
@@ -29,13 +30,14 @@ export function isIn(part: string | undefined, item: InboxItem): boolean {
 
 /** How many items each part has. */
 export function counted(items: readonly InboxItem[]): Record<Part, number> {
-  const counts = { approvals: 0, money: 0, questions: 0, failed: 0, stuck: 0 };
+  const counts = { approvals: 0, money: 0, questions: 0, answers: 0, failed: 0, stuck: 0 };
   for (const item of items) counts[partOf[matterOf(item)]] += 1;
   return counts;
 }
 
 /** The task that it is about, if it is about one. */
-export function taskIdOf({ id, kind, approval }: InboxItem): string | null {
+export function taskIdOf({ id, kind, approval, question }: InboxItem): string | null {
+  if (question) return question.task_id;
   if (approval) return ["grant", "item", "allowance"].includes(approval.subject) ? null : approval.subject_id;
   return ["task", "starved", "stuck"].includes(kind) ? id : null;
 }

@@ -14,7 +14,7 @@ export interface Day {
 export function byDay(items: readonly InboxItem[], now = Date.now()): Day[] {
   const days = new Map<number | null, InboxItem[]>();
   for (const item of items) {
-    const isEnding = endsSoon(item.approval?.expires_at, now);
+    const isEnding = endsSoon((item.approval ?? item.question)?.expires_at, now);
     const at = isEnding ? null : new Date(item.since ?? now).setHours(0, 0, 0, 0);
     const day = days.get(at);
     if (day) day.push(item);

@@ -16,6 +16,8 @@ export interface Answer {
   until?: string;
   /** Left out: the one that it has. */
   payload?: unknown;
+  /** The answer to a question. */
+  value?: unknown;
 }
 
 const votes = {
@@ -34,6 +36,11 @@ export function send(answer: Answer, key: string): Promise<unknown> {
   if (wish === "snooze" || wish === "unsnooze") {
     const until = answer.until ?? null;
     return api.post("/api/inbox/{id}/snooze", { path: { id: item.id }, body: { until }, key });
+  }
+  if (wish === "answer" || wish === "confirm" || wish === "decline") {
+    const path = { id: item.question?.task_id ?? "", question_id: item.id };
+    const body = { answer: wish === "answer" ? answer.value : wish === "confirm" };
+    return api.post("/api/tasks/{id}/questions/{question_id}/answer", { path, body, key });
   }
   if (wish === "happened") return confirmStep(item, key);
   if (wish === "reuse") return vote(item.id, "reject", { ...answer, comment: texts.reuse }, key);

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { api, changesOf, type Schemas, useCan } from "@/api";
+import { api, apiQuery, changesOf, type Schemas, useCan, useQuery } from "@/api";
 import { texts } from "@/texts/services";
 import {
   Combobox,
@@ -19,7 +19,7 @@ import { Whose } from "./Whose";
 
 type Scope = Schemas["BudgetScope"];
 
-const scopes = (["total", "project", "agent", "task", "run", "user", "key"] as const).map((value) => ({
+export const scopes = (["total", "project", "agent", "task", "run", "user", "key", "customer"] as const).map((value) => ({
   value,
   label: texts.scopes[value],
 }));
@@ -37,12 +37,13 @@ interface BudgetFormProps {
 /** Limits what an agent, a task, a run or a person spends. */
 export function BudgetForm({ budget, onClose }: BudgetFormProps) {
   const isInstallationAdmin = useCan()("installation");
+  const customerPeriod = useQuery(apiQuery("/api/budgets/defaults")).data?.customer_budget_period;
   // As it was when the form opened: what others change meanwhile is not changed back.
   const [initial] = useState(() => valuesOf(budget, isInstallationAdmin ? "total" : "user"));
   const form = useForm({
     initial,
     check: ({ scope, scope_id, budget_usd, alert_thresholds }) => ({
-      scope_id: scope_id === null && !isInstallationScope(scope) ? texts.whoseMissing : undefined,
+      scope_id: !scope_id?.trim() && !isInstallationScope(scope) ? texts.whoseMissing : undefined,
       budget_usd: budget_usd === null ? texts.limitMissing : undefined,
       alert_thresholds: parsePercentages(alert_thresholds) ? undefined : texts.thresholdsWrong,
     }),
@@ -53,6 +54,7 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
         return api.put("/api/budgets/{id}", { path: { id: budget.id }, body, key });
       }
       const { scope, scope_id } = values;
+      if (scope === "customer") return setCustomerBudget(scope_id?.trim() ?? "", wanted, key);
       return api.post("/api/budgets", { body: { scope, ...(scope_id && { scope_id }), ...wanted }, key });
     },
     touches: ["budgets"],
@@ -79,11 +81,16 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
               <Select
                 {...bind}
                 options={scopes.filter(({ value }) => isInstallationAdmin || !isInstallationScope(value))}
-                onChange={(scope) => form.set({ scope, scope_id: null })}
+                onChange={(scope) => form.set({ scope, scope_id: null, ...(scope === "customer" && customerPeriod && { period: customerPeriod }) })}
               />
             )}
           </Field>
-          {!isInstallationScope(scope) && (
+          {scope === "customer" && (
+            <Field form={form} name="scope_id" label={texts.customerId}>
+              {(bind) => <Input {...bind} value={bind.value ?? ""} />}
+            </Field>
+          )}
+          {scope !== "customer" && !isInstallationScope(scope) && (
             <Field form={form} name="scope_id" label={texts.whose}>
               {(bind) => <Combobox key={scope} {...bind} load={(words) => find(scope, words)} />}
             </Field>
@@ -97,7 +104,7 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
         <Field form={form} name="alert_thresholds" label={texts.thresholds} hint={texts.thresholdsHint}>
           {(bind) => <Input {...bind} inputMode="numeric" />}
         </Field>
-        <Field form={form} name="period" label={texts.period} hint={budget && texts.periodNote}>
+        <Field form={form} name="period" label={texts.period} hint={(budget ?? scope === "customer") && texts.periodNote}>
           {(bind) => <Select {...bind} options={periods} />}
         </Field>
         <Field form={form} name="time_zone" label={texts.timeZone}>
@@ -113,6 +120,13 @@ export function BudgetForm({ budget, onClose }: BudgetFormProps) {
       />
     </FormDialog>
   );
+}
+
+/** A customer who has spent something may already have a budget, from the project's default. */
+async function setCustomerBudget(customer: string, limits: ReturnType<typeof limitsOf>, key: string) {
+  const [existing] = (await api.get("/api/budgets", { query: { customer } })).items;
+  if (existing) return api.put("/api/budgets/{id}", { path: { id: existing.id }, body: limits });
+  return api.post("/api/budgets", { body: { scope: "customer", customer, ...limits }, key });
 }
 
 interface Values {
@@ -149,7 +163,7 @@ function limitsOf(values: Values) {
 }
 
 /** Those whose budget it may be, by name. */
-export async function find(scope: Exclude<Scope, "total" | "project">, words: string): Promise<Option[]> {
+export async function find(scope: Exclude<Scope, "total" | "project" | "customer">, words: string): Promise<Option[]> {
   const has = (name: string) => name.toLowerCase().includes(words.trim().toLowerCase());
   switch (scope) {
     case "agent": {

@@ -1,7 +1,7 @@
 import { Pencil, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { api, apiUrl, type Schemas, useMe } from "@/api";
-import { choice, FilterBar, useFilters } from "@/app";
+import { choice, FilterBar, useFilters, value } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/services";
 import {
@@ -17,30 +17,30 @@ import {
   useAction,
   useConfirm,
 } from "@/ui";
-import { BudgetForm, isInstallationScope } from "./BudgetForm";
+import { BudgetForm, isInstallationScope, scopes } from "./BudgetForm";
+import { DefaultLimits } from "./DefaultLimits";
 import { MemberBudget } from "./MemberBudget";
 import { NextWindow } from "./NextWindow";
 import { useBudgetName, Whose } from "./Whose";
 
 type Budget = Schemas["Budget"];
 
-const scopes = (["total", "project", "agent", "task", "run", "user", "key"] as const).map((value) => ({
-  value,
-  label: texts.scopes[value],
-}));
-
 /** The limits beside those of services: of agents, tasks, runs and people. */
 export function BudgetsPanel({ add }: { add: () => void }) {
   const me = useMe();
-  const filters = useFilters({ scope: choice(texts.scope, scopes) });
+  const filters = useFilters({ scope: choice(texts.scope, scopes), customer: value(texts.scopes.customer) });
   const budgets = useList("/api/budgets", { query: filters.values });
   const isOver = ({ spent_usd, held_usd, budget_usd }: Budget) => spent_usd + held_usd >= budget_usd;
   return (
     <div className="flex min-h-80 grow flex-col gap-3">
       <div className="flex flex-wrap items-center justify-between gap-3">
         <FilterBar filters={filters} />
-        <MemberBudget />
+        <div className="flex flex-wrap gap-x-6 gap-y-2">
+          <MemberBudget />
+          <DefaultLimits />
+        </div>
       </div>
+      {!filters.isOn && <p className="text-xs text-muted">{texts.defaults.unlisted}</p>}
       <DataTable
         list={budgets}
         columns={columns}
@@ -152,7 +152,7 @@ function Change({ budget }: { budget: Budget }) {
   const ask = async () => {
     const isSure = await confirm({
       title: texts.deleteBudgetTitle(budget.scope === "total" ? name.toLowerCase() : name),
-      body: texts.deleteBudgetBody(formatMoney(budget.spent_usd)),
+      body: texts.deleteBudgetBody(formatMoney(budget.spent_usd)) + (budget.scope === "customer" ? ` ${texts.defaults.afterDelete}` : ""),
       action: texts.deleteBudget,
     });
     if (isSure) remove.start();

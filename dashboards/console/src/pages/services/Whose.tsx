@@ -1,6 +1,7 @@
 import { type Schemas, useCan, useMe } from "@/api";
 import { EntityLink, useNames } from "@/app";
 import { texts } from "@/texts/services";
+import { CustomerLink } from "@/ui/customer-link";
 
 type Budget = Schemas["Budget"];
 
@@ -21,6 +22,7 @@ export function Whose({ budget }: { budget: Budget }) {
   const label = useBudgetName(budget);
   const { scope, scope_id: id, name } = budget;
   if (scope === "total") return label;
+  if (scope === "customer") return <span className="truncate"><CustomerLink customer={label} /></span>;
   return name && (scope === "agent" || scope === "task" || scope === "run") ? (
     <EntityLink kind={scope} id={id}>
       {label}

@@ -1,7 +1,7 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { EntityLink, Section } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Async, type Column, KeyValues, Money, Table, Time } from "@/ui";
+import { Async, type Column, KeyValues, Money, MoneyBar, Table, Time } from "@/ui";
 import { chargeWord } from "@/ui/charge-word";
 
 type Charge = Schemas["Charge"];
@@ -47,8 +47,14 @@ const chargeColumns: readonly Column<Charge>[] = [
 export function Costs({ taskId }: { taskId: string }) {
   const costs = useQuery(apiQuery("/api/tasks/{id}/costs", { path: { id: taskId } }));
   const history = useQuery(apiQuery("/api/tasks/{id}/events", { path: { id: taskId } }));
+  const budget = useQuery(apiQuery("/api/budgets", { query: { scope: "task", scope_id: taskId } })).data?.items[0];
   return (
     <div className="flex flex-col gap-5">
+      {budget && (
+        <Section title={texts.budget}>
+          <MoneyBar label={texts.budget} spent={budget.spent_usd} held={budget.held_usd} limit={budget.budget_usd} />
+        </Section>
+      )}
       <Async query={costs}>
         {(found) => (
           <KeyValues

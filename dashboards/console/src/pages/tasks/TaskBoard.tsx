@@ -37,8 +37,8 @@ export function TaskBoard({ query, empty }: TaskBoardProps) {
       apiQuery("/api/tasks", { query: { ...query, status, limit: CARDS } }),
     ),
   });
-  const { q, since, until: _until, event: _event, ...countable } = query;
-  const isCounted = !q && !since;
+  const { q, customer, conversation, since, until: _until, event: _event, ...countable } = query;
+  const isCounted = !q && !since && !customer && !conversation;
   const counts = useQuery(apiQuery("/api/tasks/counts", { query: countable }));
   const loaded = lists.map((list) => list.data?.items);
   // A card is where its task says, not in the list that it came with.

@@ -2,12 +2,16 @@ import { apiQuery, useQuery } from "@/api";
 import { Details, type DetailsProps, EntityLink, EntityName, Section } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Badge, Callout, Code, Json, KeyValues, Mark, Money, ShortId, Tabs, Time } from "@/ui";
+import { CustomerLink } from "@/ui/customer-link";
+import { Conversation } from "./Conversation";
 import { Costs } from "./Costs";
 import { Data } from "./Data";
 import { Errors } from "./Errors";
+import { Files } from "./Files";
 import { History } from "./History";
 import { Logs } from "./Logs";
 import { Messages } from "./Messages";
+import { Output } from "./Output";
 import { PullRequest } from "./PullRequest";
 import { Sandboxes } from "./Sandboxes";
 import { type Task, taskMark, taskWord } from "./task";
@@ -46,12 +50,19 @@ export default function TaskDetails({ id }: DetailsProps) {
             </p>
           )}
           <Facts task={found} />
+          <Files task={found} />
           <PullRequest task={found} />
           <Sandboxes taskId={id} />
           <Tabs
             param="task"
             tabs={[
               { id: "timeline", label: texts.tabs.timeline, content: <Progress key={found.id} task={found} /> },
+              !!found.conversation && {
+                id: "conversation",
+                label: texts.conversation,
+                content: <Conversation conversation={found.conversation} taskId={id} />,
+              },
+              { id: "output", label: texts.tabs.output, content: <Output key={found.id} task={found} /> },
               { id: "logs", label: texts.tabs.logs, content: <Logs key={found.id} task={found} /> },
               { id: "data", label: texts.tabs.data, content: <Data task={found} /> },
               { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
@@ -91,9 +102,13 @@ function TaskName({ id }: { id: string }) {
 
 function Facts({ task }: { task: Task }) {
   const costs = useQuery(apiQuery("/api/tasks/{id}/costs", { path: { id: task.id } })).data;
+  // devart sets the key of a conversation's turn.
+  const ownKey = !task.conversation && task.concurrency_key;
   return (
     <KeyValues
       items={[
+        task.customer && [texts.customer, <CustomerLink key="" customer={task.customer} />],
+        task.conversation && [texts.conversation, task.conversation],
         task.agent_id && [texts.agent, <EntityLink key="" kind="agent" id={task.agent_id} />],
         task.service_id && [texts.service, <EntityLink key="" kind="service" id={task.service_id} />],
         task.workflow_run_id && [
@@ -115,7 +130,7 @@ function Facts({ task }: { task: Task }) {
           </EntityLink>,
         ],
         !!costs?.total_usd && [texts.cost, <Money key="" usd={costs.total_usd} />],
-        task.attempt > 0 && [texts.attempts, `${task.attempt} / ${task.max_retries + 1}`],
+        task.attempt > 0 && [texts.attempts, texts.attemptsOf(task.attempt, task.retry_count, task.max_retries)],
         task.estimated_cost_usd !== null && [
           texts.estimate,
           <Money key="" usd={task.estimated_cost_usd} />,
@@ -129,8 +144,8 @@ function Facts({ task }: { task: Task }) {
           </span>,
         ],
         task.repository && [texts.repository, task.repository],
-        task.concurrency_key && [texts.concurrencyKey, task.concurrency_key],
-        task.concurrency_key && [texts.concurrencyLimit, task.concurrency_limit],
+        ownKey && [texts.concurrencyKey, ownKey],
+        ownKey && [texts.concurrencyLimit, task.concurrency_limit],
       ]}
     />
   );

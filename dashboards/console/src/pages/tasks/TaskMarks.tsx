@@ -5,6 +5,7 @@ import {
   Globe,
   Hand,
   ListTree,
+  MessageCircleQuestionMark,
   Radio,
   Wallet,
   Workflow,
@@ -17,6 +18,7 @@ import type { Task } from "./task";
 const signs = {
   people: { icon: Hand, tone: "text-person" },
   money: { icon: Wallet, tone: "text-person" },
+  question: { icon: MessageCircleQuestionMark, tone: "text-person" },
   event: { icon: Radio, tone: "text-waiting" },
   time: { icon: Clock, tone: "text-waiting" },
   children: { icon: ListTree, tone: "text-waiting" },

@@ -13,6 +13,7 @@ import {
   useFilters,
   useSearch,
   useSetSearch,
+  value,
 } from "@/app";
 import { parseRange } from "@/lib/periods";
 import { useList } from "@/live";
@@ -37,6 +38,8 @@ const fields = {
   priority: choice(texts.priority, priorities),
   agent_id: entity(texts.agent, "agent", findAgents),
   workflow_run_id: entity(texts.run, "run", findRuns),
+  customer: value(texts.customer),
+  conversation: value(texts.conversation),
   flagged: flag(texts.flagged),
   trust: choice(texts.outside, [
     { value: "external", label: texts.trusts.external },

@@ -6,19 +6,22 @@ import { ModelCallNote } from "./ModelCallNote";
 import { spansOf } from "./spans";
 import { ToolCallDetail, ToolCallSummary } from "./ToolCall";
 import { useCalls } from "./use-calls";
+import { useQuestions } from "./use-questions";
 
 /** Attempts, steps, model and tool calls, waits and children on one time axis, with what each cost. */
 export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal: boolean }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
   const { calls, tools, misses, failed } = useCalls(taskId, timeline.data?.phases.at(-1), hasOriginal);
+  const questions = useQuestions(taskId, timeline.data?.steps);
   const { open } = useOpen();
   return (
     <Async query={timeline}>
       {(found) => {
         const spans = spansOf(found, calls?.items, tools?.items);
         if (spans.length === 0) return <p className="text-sm text-muted">{texts.noTimeline}</p>;
-        const extras = new Map<string, Pick<Span, "note" | "detail">>();
+        const extras = new Map<string, Partial<Span>>();
         for (const step of found.steps) extras.set(`step:${step.key}`, { detail: <StepDetail step={step} /> });
+        for (const { key, ...shown } of questions) extras.set(`step:${key}`, shown);
         for (const call of tools?.items ?? []) {
           extras.set(`tool:${call.id}`, { note: <ToolCallSummary call={call} />, detail: <ToolCallDetail call={call} /> });
         }

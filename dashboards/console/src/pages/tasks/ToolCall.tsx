@@ -1,6 +1,6 @@
 import { Fragment } from "react";
 import { apiQuery, type Schemas, useQuery } from "@/api";
-import { Section } from "@/app";
+import { Actor, Section } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { resultText } from "@/lib/tool-text";
 import { texts } from "@/texts/tools";
@@ -39,10 +39,14 @@ export function ToolCallSummary({ call }: { call: Call }) {
   );
 }
 
-function statusOf({ outcome, approval_id, replayed }: Call): string {
+function statusOf({ outcome, approval_id, replayed, approver, decided_by }: Call): string {
   if (replayed && approval_id !== null) return texts.reused;
   const wasApproved = approval_id !== null && !["waiting", "rejected", "refused"].includes(outcome);
-  return wasApproved ? `${texts.approved}, ${texts.outcomes[outcome].toLowerCase()}` : texts.outcomes[outcome];
+  const isCustomers = approver === "customer";
+  if (isCustomers && outcome === "waiting") return texts.confirmationRequested;
+  if (decided_by && outcome === "rejected") return texts.declined(decided_by);
+  const approved = isCustomers ? texts.confirmed(decided_by) : texts.approved;
+  return wasApproved ? `${approved}, ${texts.outcomes[outcome].toLowerCase()}` : texts.outcomes[outcome];
 }
 
 /** All of a call. It is fetched if the list cut its texts. */
@@ -59,6 +63,7 @@ function Whole({ call }: { call: Call }) {
         items={[
           [texts.tool, toolName(call)],
           [texts.status, call.replayed ? texts.replayed : statusOf(call)],
+          call.decided_by && [texts.answeredBy, <Actor who={call.decided_by} />],
           [texts.effect, texts.effects[call.effect]],
         ]}
       />

@@ -25,7 +25,7 @@ export function WhyNotDone({ task }: { task: Task }) {
   // The line above already says when.
   const movers = why.data.movers.filter(({ kind }) => kind !== "time");
   // While the task waits for a slot, the holders are its movers.
-  const holders = concurrency && !concurrency.waiting ? concurrency.holders : [];
+  const holders = concurrency && !concurrency.waiting && !task.conversation ? concurrency.holders : [];
   return (
     <section aria-label={texts.why} className="flex flex-col gap-2 rounded border bg-surface p-3 text-sm">
       <Mark state={taskMark(task.status)} label={<h2 className="font-medium">{texts.why}</h2>} />
@@ -50,7 +50,7 @@ export function WhyNotDone({ task }: { task: Task }) {
           </span>
         )}
       </p>
-      {movers.length > 0 && (
+      {movers.length > 0 && task.waits_for !== "question" && (
         <div className="flex flex-wrap items-center gap-x-3 gap-y-1 border-t pt-2 text-xs">
           <span className="text-muted">{texts.moves}</span>
           {movers.map((mover, at) => (
@@ -58,13 +58,7 @@ export function WhyNotDone({ task }: { task: Task }) {
           ))}
         </div>
       )}
-      {approval && (
-        <Callout tone="person" title={texts.needsDecision}>
-          <PageLink to="/inbox" search={{ item: approval }}>
-            {texts.decide}
-          </PageLink>
-        </Callout>
-      )}
+      {(approval || task.waits_for === "question") && <InboxLink taskId={task.id} approvalId={approval} />}
       {holders.length > 0 && (
         <div className="flex flex-wrap items-center gap-x-3 gap-y-1 border-t pt-2 text-xs">
           <span className="text-muted">{texts.holders}</span>
@@ -76,6 +70,24 @@ export function WhyNotDone({ task }: { task: Task }) {
         </div>
       )}
     </section>
+  );
+}
+
+/** Leads to the task's open question, or else to its approval. */
+function InboxLink({ taskId, approvalId }: { taskId: string; approvalId: string | null }) {
+  const output = apiQuery("/api/tasks/{id}/output", { path: { id: taskId } });
+  const { data, isPending } = useQuery({ ...output, queryKey: [...output.queryKey, approvalId], gcTime: 0 });
+  const question = data?.question;
+  const item = question?.id ?? approvalId;
+  if (isPending || !item) return null;
+  const asked = question?.kind === "approval" ? texts.needsConfirmation : texts.needsAnswer;
+  return (
+    <Callout tone="person" title={question ? asked : texts.needsDecision}>
+      {question && <p className="line-clamp-4 wrap-anywhere">{question.text}</p>}
+      <PageLink to="/inbox" search={{ item }}>
+        {texts.decide}
+      </PageLink>
+    </Callout>
   );
 }
 

@@ -58,7 +58,8 @@ export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], to
         phase.status === "AWAITING_APPROVAL" &&
         previous?.status === "IN_PROGRESS" &&
         undecidedCall(tools.filter(({ attempt }) => attempt === previous.attempt));
-      const wait = asked ? toolTexts.approvalOf(toolName(asked)) : taskWord(phase.status);
+      const waitOf = asked && asked.approver ? toolTexts.confirmationOf : toolTexts.approvalOf;
+      const wait = asked ? waitOf(toolName(asked)) : taskWord(phase.status);
       const span: Span = {
         id: `phase:${phase.id}`,
         label: isAttempt ? texts.attempt(phase.attempt) : wait,

@@ -13,6 +13,8 @@ export interface TaskQuery {
   priority?: Priority;
   agent_id?: string;
   workflow_run_id?: string;
+  customer?: string;
+  conversation?: string;
   flagged?: boolean;
   trust?: Schemas["Trust"];
   since?: string;

@@ -1,0 +1,70 @@
+import { EntityLink } from "@/app";
+import { useList } from "@/live";
+import { texts } from "@/texts/tasks";
+import { Button, cx, ErrorState, Json, Mark, Skeleton, Time } from "@/ui";
+import { waitWord } from "@/ui/waits";
+import { type Task, taskMark, taskWord } from "./task";
+
+const PAGE_TURNS = 20;
+/** The turn's own page has the rest. */
+const SHOWN_CHARACTERS = 4_000;
+
+const { turns: words } = texts;
+
+/** The turns of a conversation, oldest first. */
+export function Conversation({ conversation, taskId }: { conversation: string; taskId: string }) {
+  const turns = useList("/api/tasks", { query: { conversation, limit: PAGE_TURNS } });
+  if (turns.error) return <ErrorState error={turns.error} retry={turns.retry} />;
+  if (turns.isLoading) return <Skeleton height={120} />;
+  return (
+    <div className="flex max-w-3xl flex-col gap-3">
+      {turns.hasMore && (
+        <Button size="sm" isBusy={turns.isLoadingMore} onClick={turns.loadMore}>
+          {words.earlier}
+        </Button>
+      )}
+      <ol aria-label={texts.conversation} className="flex flex-col gap-3">
+        {[...turns.rows].reverse().map((turn) => (
+          <Turn key={turn.id} turn={turn} isCurrent={turn.id === taskId} />
+        ))}
+      </ol>
+      {turns.news > 0 && (
+        <Button size="sm" onClick={turns.showNews}>
+          {words.newer}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
+  const { title, description, result } = turn;
+  // Clients cut a long message for the title, and put all of it in the description.
+  const message = description?.startsWith(title.slice(0, -3)) ? description : [title, description].join("\n").trim();
+  return (
+    <li aria-current={isCurrent} className={cx("flex flex-col gap-2 rounded border p-3", isCurrent && "border-accent")}>
+      <div className="flex items-center gap-3 text-xs text-muted">
+        <Mark state={taskMark(turn.status)} label={waitWord(turn) ?? taskWord(turn.status)} />
+        <Time at={turn.created_at} className="mr-auto" />
+        {isCurrent ? (
+          words.current
+        ) : (
+          <EntityLink kind="task" id={turn.id} className="text-accent-ink">
+            {texts.show}
+          </EntityLink>
+        )}
+      </div>
+      <Text text={message} className="self-end rounded bg-sunken px-3 py-2" />
+      {result != null && (typeof result === "string" ? <Text text={result} /> : <Json value={result} open={1} />)}
+    </li>
+  );
+}
+
+function Text({ text, className }: { text: string; className?: string }) {
+  return (
+    <p dir="auto" className={cx("text-sm wrap-anywhere whitespace-pre-wrap", className)}>
+      {text.slice(0, SHOWN_CHARACTERS)}
+      {text.length > SHOWN_CHARACTERS && "…"}
+    </p>
+  );
+}
