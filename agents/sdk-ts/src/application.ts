@@ -71,7 +71,9 @@ class Tasks {
   /** Creates a task. The handler finds the message in `task.message`. */
   async create(message: string, options: CreateOptions = {}): Promise<TaskHandle> {
     const { capability, files = [], key = crypto.randomUUID(), ...fields } = options;
-    if (typeof message !== "string") throw new TypeError("a task's message must be a string");
+    if (typeof message !== "string" || !message.trim()) {
+      throw new ApiError("invalid_argument", 422, "a task's message must be text that is not empty");
+    }
     const title = Array.from(message.trim()).slice(0, MAX_TITLE_CHARACTERS).join("");
     const body: Api["NewTask"] = { ...fields, title };
     if (title !== message) body.description = message;

@@ -97,6 +97,7 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     await assert.rejects(create("Hi", { files: [new File(["x"], "../x")] }), /name/);
     await assert.rejects(create("Hi", { files: [new File([new Uint8Array(26 << 20)], "x")] }), /25 MiB/);
     await assert.rejects(create("Hi", { files: ["a.pdf"] }), /new File/);
+    await assert.rejects(create(" "), /not empty/);
     await assert.rejects(app.tasks.list({ customer: undefined }), /customer has no value/);
     await assert.rejects(app.tasks.get(".."), /UUID/);
     await assert.rejects(app.workflows.run("missing"), /no workflow/);
