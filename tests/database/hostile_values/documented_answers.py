@@ -78,6 +78,9 @@ def name_things(case: Case[Any], things: dict[str, Any]) -> None:
         is_wrong = case.meta is not None and case.meta.is_negative_at(location)
         if isinstance(drawn, dict) and not is_wrong:
             drawn.update({name: things[name] for name in drawn if name in things})
+    # A valid wait can outlast the client's timeout.
+    if case.query and str(case.query.get("wait_seconds")) in map(str, range(2, 31)):
+        case.query["wait_seconds"] = 1
 
 
 def faults(case: Case[Any], credential: dict[str, str], session: requests.Session) -> list[str]:

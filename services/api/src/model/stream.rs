@@ -63,6 +63,17 @@ pub struct StreamResult {
     pub detail: Option<String>,
 }
 
+/// A server-sent event of a task's stream.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct StreamEvent {
+    /// `chunk`, `reset`, `status`, `question` or `end`.
+    pub event: String,
+    /// JSON text.
+    pub data: String,
+    /// With `chunk` and `reset`: the value for `Last-Event-ID`.
+    pub id: Option<String>,
+}
+
 /// As text, a chunk keeps its key order and can contain characters that jsonb refuses.
 fn json_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     let text: Box<str> = Box::<RawValue>::deserialize(deserializer)?.into();

@@ -21,7 +21,7 @@ use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::Id;
 use crate::keyed_semaphore::KeyedPermit;
-use crate::model::stream::{StreamResults, StreamWrites};
+use crate::model::stream::{StreamEvent, StreamResults, StreamWrites};
 use crate::openapi::Problems;
 use crate::state::AppState;
 
@@ -60,7 +60,7 @@ async fn write(change: Change<StreamWrites>) -> ApiResult<Response> {
 #[utoipa::path(
     get, path = "/api/tasks/{id}/stream", tag = "applications", operation_id = "read_stream",
     params(("id" = Uuid, Path), ("Last-Event-ID" = Option<String>, Header)),
-    responses((status = 200, body = String, content_type = "text/event-stream"), Problems),
+    responses((status = 200, body = StreamEvent, content_type = "text/event-stream"), Problems),
 )]
 async fn read(
     State(state): State<AppState>,
