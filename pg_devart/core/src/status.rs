@@ -358,6 +358,7 @@ sql_enums! {
         Total = "total",
         Project = "project",
         Key = "key",
+        Customer = "customer",
     }
 }
 

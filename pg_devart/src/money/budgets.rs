@@ -120,7 +120,7 @@ fn read(row: &Row) -> (Budget<Uuid>, Uuid) {
 
 fn applicable(session: &Session, payer: &Payer) -> Vec<Uuid> {
     APPLICABLE.with(|statement| {
-        let rows = statement.rows(session, &[payer.id().into(), payer.task_id.into()]);
+        let rows = statement.rows(session, &[payer.id().into(), payer.subject_id().into()]);
         rows.first().expect("a function gives a row").required(1)
     })
 }

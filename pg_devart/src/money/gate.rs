@@ -21,6 +21,8 @@ use rust_decimal::Decimal;
 
 use super::budgets::Budgets;
 use super::candidate::{self, Candidate};
+use super::excess;
+use super::ledger::Place;
 use super::payer::Payer;
 use super::prices;
 use super::share;
@@ -275,6 +277,35 @@ impl Ask<'_> {
         });
         let prices = self.prices_of(self.service_id);
         let amount = prices::price(self.cost, prices.as_ref())?;
+        let standing = || take::for_sure(self.session, self.service_id, self.deltas(Decimal::ZERO));
+        if !budgets.limits.is_empty() && excess::is_excess(self.session, &self.payer, amount) {
+            let place = Place {
+                service_id: self.service_id,
+                window_id: standing().window_id,
+                budget_window_ids: &budgets.window_ids,
+                payer: &self.payer,
+                delegated_from: None,
+            };
+            let (window_id, window_ids) = excess::count(self.session, &place, amount);
+            let Taken {
+                spent, suspended, ..
+            } = standing();
+            return Ok(Verdict::Admitted(Admission {
+                service_id: self.service_id,
+                window_id,
+                amount,
+                budgets: Budgets {
+                    window_ids,
+                    ..budgets
+                },
+                delegated_from: None,
+                reason: None,
+                spent,
+                remaining: Some(Decimal::ZERO),
+                suspended,
+                prices,
+            }));
+        }
         let taken = take::for_sure(self.session, self.service_id, self.deltas(amount));
         let offer = Offer {
             index: 0,

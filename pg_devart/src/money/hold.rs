@@ -67,7 +67,7 @@ pub struct Hold {
     /// What it was reserved and widened for, as far as that was told in units.
     pub usage: Usage,
     is_for_sandbox: bool,
-    is_for_gateway: bool,
+    pub is_for_gateway: bool,
 }
 
 impl Hold {

@@ -12,6 +12,7 @@ mod cost;
 mod disabled;
 mod dispatched;
 mod estimate;
+mod excess;
 mod extend;
 mod gate;
 mod hold;

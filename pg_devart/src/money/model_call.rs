@@ -31,6 +31,11 @@ statement!(
      from devart.gateway_keys k where k.id = $1",
     [UUIDOID]
 );
+statement!(
+    CUSTOMER_BUDGET,
+    "select devart_private.customer_budget($1, $2)",
+    [UUIDOID, TEXTOID]
+);
 
 /// A request to hold money for a call of one model.
 struct Call<'a> {
@@ -48,9 +53,18 @@ struct Call<'a> {
 impl Call<'_> {
     /// A refusal leaves no lock behind, since a fallback may come earlier in the lock order, and
     /// keeps the task's unused holds.
-    fn reserve(&self) -> Result<Value, Error> {
+    fn reserve(mut self) -> Result<Value, Error> {
         if let Some(key_id) = self.payer.key_id {
             MEMBER_BUDGET.with(|statement| statement.rows(self.session, &[key_id.into()]).len());
+        }
+        let customer = self
+            .tags
+            .as_ref()
+            .and_then(|it| it["devart:customer"].as_str());
+        if let Some(customer) = customer {
+            let arguments = [self.payer.project_id.into(), customer.into()];
+            self.payer.customer_id =
+                CUSTOMER_BUDGET.with(|it| it.rows(self.session, &arguments).first()?.get(1));
         }
         let mut result = None;
         subtransaction::keep_if_some(|| {

@@ -60,6 +60,8 @@ pub struct Payer {
     pub project_id: Uuid,
     /// The gateway key that pays in place of an agent.
     pub key_id: Option<Uuid>,
+    /// The `scope_id` of the customer that a gateway key pays for.
+    pub customer_id: Option<Uuid>,
 }
 
 impl Payer {
@@ -85,6 +87,7 @@ impl Payer {
             attempt,
             project_id,
             key_id,
+            customer_id: None,
         }
     }
 
@@ -96,12 +99,18 @@ impl Payer {
             attempt: columns.optional(),
             project_id: columns.required(),
             key_id: columns.optional(),
+            customer_id: None,
         }
     }
 
     /// The key or the agent.
     pub fn id(&self) -> Option<Uuid> {
         self.key_id.or(self.agent_id)
+    }
+
+    /// The task or the key's customer, as `budgets_of` takes it.
+    pub fn subject_id(&self) -> Option<Uuid> {
+        self.task_id.or(self.customer_id)
     }
 
     /// What begins when the service is paid.
@@ -125,7 +134,7 @@ impl Payer {
 
     /// Raises 40001 when a budget applies by now that this transaction does not see.
     pub fn require_known_budgets(&self) {
-        isolation::require_same_by_now(BUDGETS, [self.id(), self.task_id]);
+        isolation::require_same_by_now(BUDGETS, [self.id(), self.subject_id()]);
     }
 
     /// What is left to spend on the service; `None` without a hard limit.

@@ -8,6 +8,7 @@ use std::str::FromStr;
 use devart_core::argument_error::ArgumentError;
 use devart_core::cost::Cost;
 use devart_core::settlement::Settlement;
+use devart_core::status::ChargeKind;
 use pgrx::JsonB;
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -17,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::hold::Hold;
 use super::ledger::{Entry, Place};
-use super::{answer, budgets, cost, prices, take, unreserved, usd};
+use super::{answer, budgets, cost, excess, prices, take, unreserved, usd};
 use crate::caller::{self, Acting};
 use crate::error::{Error, given};
 use crate::pg::raw_json::RawJsonb;
@@ -197,17 +198,32 @@ fn settle(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
         false => "amount_usd",
     };
     unreserved::check(field, settlement.overage)?;
+    let excess = excess_of(session, hold, settlement.overage);
     let settling = Settling {
         session,
         hold,
-        settlement,
+        settlement: Settlement::of(amount - excess.unwrap_or_default(), hold.held()),
     };
     let changed = settling.change_windows();
-    settling.record(cost);
-    let standing = settling.follow_up(changed);
+    let mut usage = cost::usage_json(cost);
+    settling.record(&mut usage);
+    let mut standing = settling.follow_up(changed);
+    if let Some(excess) = excess {
+        settling.record_excess(excess, usage);
+        standing = standing_of(session, hold.service_id);
+    }
     let answer = standing.answer(&settlement);
     settling.close(json!({"cost": cost.to_json(), "answer": answer}));
     Ok(answer)
+}
+
+/// The overage, if it is beyond the project's budget. What the gateway has metered always counts.
+fn excess_of(session: &Session, hold: &Hold, overage: Decimal) -> Option<Decimal> {
+    if overage.is_zero() || hold.is_for_gateway || hold.budget_ids.is_empty() {
+        return None;
+    }
+    LOCK_BUDGETS.with(|it| it.rows(session, &[hold.budget_ids.clone().into()]).len());
+    excess::is_excess(session, &hold.payer, overage).then_some(overage)
 }
 
 /// A hold that is being settled.
@@ -379,16 +395,37 @@ impl Settling<'_> {
         });
     }
 
-    /// The rows of the ledger; the first of them tells the usage.
-    fn record(&self, cost: &Cost) {
-        let place = Place {
+    fn place(&self) -> Place<'_> {
+        Place {
             service_id: self.hold.service_id,
             window_id: self.hold.window_id,
             budget_window_ids: &self.hold.budget_window_ids,
             payer: &self.hold.payer,
             delegated_from: self.hold.delegated_from,
+        }
+    }
+
+    fn record_excess(&self, amount: Decimal, usage: Option<JsonB>) {
+        let (window_id, budget_window_ids) = excess::count(self.session, &self.place(), amount);
+        let place = Place {
+            window_id,
+            budget_window_ids: &budget_window_ids,
+            ..self.place()
         };
-        let mut usage = cost::usage_json(cost);
+        let entry = Entry {
+            kind: ChargeKind::Overage,
+            amount,
+            usage,
+            hold_id: Some(self.hold.id),
+            idempotency_key: None,
+            correction: None,
+        };
+        place.record(self.session, entry);
+    }
+
+    /// The rows of the ledger; the first of them tells the usage.
+    fn record(&self, usage: &mut Option<JsonB>) {
+        let place = self.place();
         let correction = self.presumed_row().map(|row| (row, "settled late"));
         for (kind, amount) in self.settlement.entries() {
             let entry = Entry {

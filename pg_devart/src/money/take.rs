@@ -85,7 +85,7 @@ pub fn on_condition(
             usd::datum(deltas.spent).into(),
             usd::datum(deltas.held).into(),
             payer.id().into(),
-            payer.task_id.into(),
+            payer.subject_id().into(),
             conditions.looked.into(),
             conditions.waits.into(),
             conditions.share.map(usd::datum).into(),

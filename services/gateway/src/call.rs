@@ -18,6 +18,7 @@ use crate::request::Identity;
 use crate::settlement::Held;
 use crate::state::Gateway;
 use crate::store::{Replay, Verdict};
+use crate::unsent::Ticket;
 use crate::{observe, wire};
 
 /// Between two requests for admission, doubling from the first to the last.
@@ -31,7 +32,11 @@ impl Call {
         let identity = identity.as_ref();
         let (mut failed, mut failure) = (Vec::new(), None);
         let response = loop {
-            let admission = match self.admit(&gateway, identity, &failed, &client).await {
+            let ticket = Ticket::issue();
+            let admission = match self
+                .admit(&gateway, ticket.id, identity, &failed, &client)
+                .await
+            {
                 Ok(Verdict::Admitted(admission)) => admission,
                 Ok(Verdict::Replay(replay)) => break self.replay(replay),
                 Ok(Verdict::WaitForHolds | Verdict::WaitForResponse) => return,
@@ -45,6 +50,9 @@ impl Call {
                     };
                 }
                 Err(error) => {
+                    if !matches!(*error, sqlx::Error::PoolTimedOut) {
+                        let _ = gateway.lost_tickets.try_send(ticket);
+                    }
                     let error = GatewayError::database(&error);
                     break failure.unwrap_or_else(|| error.respond(self.request.route));
                 }
@@ -76,6 +84,7 @@ impl Call {
     async fn admit(
         &self,
         gateway: &Gateway,
+        ticket: Uuid,
         identity: Option<&Identity>,
         failed: &[Uuid],
         client: &Client,
@@ -88,13 +97,16 @@ impl Call {
         if failed.is_empty()
             && self.test_of.is_none()
             && !may_repeat
-            && let Some(verdict) = store.begin_in_batch(self, identity, &conversation).await?
+            && self.other_models.is_empty()
+            && let Some(verdict) = store
+                .begin_in_batch(self, ticket, identity, &conversation)
+                .await?
         {
             return Ok(verdict);
         }
         loop {
             let may_wait = Instant::now() < until;
-            let begun = store.begin(self, identity, &conversation, failed, may_wait);
+            let begun = store.begin(self, ticket, identity, &conversation, failed, may_wait);
             let verdict = begun.await?;
             match verdict {
                 Verdict::WaitForHolds => (),
@@ -119,6 +131,7 @@ impl Call {
                 let names: Vec<&str> = models.iter().flatten().map(|it| &*it.name).collect();
                 GatewayError::unknown_model(&request.model, &names)
             }
+            _ if self.is_codex => GatewayError::refused(refusal, &request.model).for_codex(),
             _ => GatewayError::refused(refusal, &request.model),
         };
         if !refusal.is_recorded(caller.task_id.is_some()) {

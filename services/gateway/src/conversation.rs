@@ -30,7 +30,7 @@ impl Conversation {
                 .or_else(|| digest(stored.get("id").unwrap_or(&stored))),
         };
         let is_known = conversation.thread.is_some() || conversation.previous_response.is_some();
-        if !is_task && !is_known && !request.route.cap_members().is_empty() {
+        if !is_task && !is_known && request.route.has_output() {
             conversation.read_messages(request);
         }
         conversation

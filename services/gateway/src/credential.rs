@@ -16,15 +16,20 @@ pub struct Credential {
 }
 
 impl Credential {
-    /// Reads `Authorization: Bearer` or `x-api-key`. A client may send both, one of them a leftover
-    /// from its environment; a task token comes first.
+    /// Reads `Authorization: Bearer`, `x-api-key` or Azure's `api-key`. A client may send several,
+    /// some left over from its environment; a task token comes first.
     pub fn of(headers: &HeaderMap) -> Result<Self, GatewayError> {
         let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.trim());
         let bearer = text(header::AUTHORIZATION.as_str())
             .and_then(|value| value.split_once(' '))
             .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
             .map(|(_, key)| key.trim());
-        let keys = || bearer.into_iter().chain(text("x-api-key"));
+        let keys = || {
+            bearer
+                .into_iter()
+                .chain(text("x-api-key"))
+                .chain(text("api-key"))
+        };
         let credential = keys().find_map(Self::of_task_token);
         credential
             .or_else(|| keys().find_map(Self::of_agent_key))

@@ -6,7 +6,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::turn::Reply;
-use crate::usage::Usage;
+use crate::usage::{OtherModel, Usage};
 
 pub const SUCCEEDED: &str = ModelCallOutcome::Succeeded.as_str();
 pub const PROVIDER_ERROR: &str = ModelCallOutcome::ProviderError.as_str();
@@ -41,6 +41,14 @@ pub struct Ending {
     pub pin: Option<Uuid>,
     /// Of the id that a later request can give as `previous_response_id`.
     pub response_digest: Option<Uuid>,
+    /// The objects that the provider has stored.
+    pub objects: Vec<Uuid>,
+    pub other_models: Vec<OtherModel>,
+    /// If the input is estimated: the prompt's prefixes, by which an earlier turn corrects it.
+    pub prefixes: Vec<Uuid>,
+    /// Otherwise: the longest of them and the estimate, for later turns.
+    pub prompt_prefix: Option<Uuid>,
+    pub input_estimate: Option<u64>,
     pub reply: Option<Reply>,
     pub first_byte_ms: Option<u32>,
     pub duration_ms: u32,

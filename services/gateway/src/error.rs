@@ -121,6 +121,12 @@ impl GatewayError {
             "paused" => forbidden("paused"),
             "project_archived" => forbidden("project_archived"),
             "model_not_allowed" => forbidden("model_not_allowed"),
+            "object_not_allowed" => forbidden("object_not_allowed"),
+            "customer_not_allowed" => forbidden("customer_not_allowed"),
+            "call_limit" => Self {
+                message: format!("The model {model} was not called: {reason}."),
+                ..Self::over_budget(refusal, model)
+            },
             "service_disabled" => forbidden("model_disabled"),
             "price_unknown" => {
                 let message = format!(
@@ -203,6 +209,14 @@ impl GatewayError {
         }
     }
 
+    /// Codex retries a 402 or 403, and shows its own text for a 429. It prints a 400 and stops.
+    pub fn for_codex(mut self) -> Self {
+        if self.code == OVER_BUDGET {
+            self.status = StatusCode::BAD_REQUEST;
+        }
+        self
+    }
+
     /// The body, in the route's format.
     pub fn body(&self, route: Endpoint) -> Value {
         let message = &self.message;
@@ -220,7 +234,8 @@ impl GatewayError {
             return json!({"type": "error", "error": {"type": kind, "message": message}});
         }
         let (kind, code) = match (self.code, self.status.as_u16()) {
-            (OVER_BUDGET, _) if route == Endpoint::Responses => {
+            (OVER_BUDGET, 400) => ("invalid_request_error", OVER_BUDGET),
+            (OVER_BUDGET, _) if route.is_responses() => {
                 ("insufficient_quota", "insufficient_quota")
             }
             (OVER_BUDGET, _) => ("insufficient_quota", OVER_BUDGET),
@@ -235,7 +250,7 @@ impl GatewayError {
     pub fn respond(mut self, route: Endpoint) -> Response {
         metrics::counter!("devart_gateway_errors_total", "code" => self.code).increment(1);
         // Clients of this route retry a 402, but not this.
-        if self.code == OVER_BUDGET && route == Endpoint::Responses {
+        if self.status == StatusCode::PAYMENT_REQUIRED && route.is_responses() {
             self.status = StatusCode::TOO_MANY_REQUESTS;
         }
         let mut response = (self.status, Json(self.body(route))).into_response();

@@ -1,5 +1,6 @@
 //! A call as it arrived, and the way back to its client.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::http::HeaderMap;
@@ -18,6 +19,11 @@ pub struct Call {
     pub query: Option<String>,
     pub headers: HeaderMap,
     pub tags: Tags,
+    /// The advisors and fallbacks that the request names.
+    pub other_models: BTreeSet<String>,
+    /// The stored objects that it refers to.
+    pub objects: Vec<Uuid>,
+    pub is_codex: bool,
     /// The client says that it has sent this request before.
     pub is_retry: bool,
     /// The model that this call tests. Such a call has no key.

@@ -21,7 +21,10 @@ mod in_flight;
 mod incoming;
 mod key_file;
 mod observe;
+mod other_models;
+mod prefixes;
 pub mod process;
+mod provider_objects;
 pub mod providers;
 mod refusal;
 mod relay;
@@ -35,6 +38,7 @@ mod store;
 mod tags;
 mod tools;
 mod turn;
+mod unsent;
 mod usage;
 mod wire;
 
@@ -84,7 +88,9 @@ pub async fn serve(
         .context("GATEWAY_DATABASE_URL is not a usable database URL")?;
     let pool = db::lazy_pool(options, &config.pool);
     providers.read_key_files().await;
+    let (lost_tickets, lost) = tokio::sync::mpsc::channel(unsent::MOST_TICKETS);
     let gateway = Arc::new(Gateway {
+        lost_tickets,
         store: Store::new(pool.clone(), &providers, config.hold_seconds),
         providers,
         in_flight: InFlight::default(),
@@ -93,6 +99,8 @@ pub async fn serve(
     });
     let renewing = gateway.in_flight.clone().renew(gateway.store.clone());
     let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
+    let _releasing =
+        AbortOnDropHandle::new(tokio::spawn(unsent::release(lost, gateway.store.clone())));
     let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
     let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;

@@ -30,7 +30,7 @@ impl Refusal {
     /// Whether `refuse_model_call` has recorded the call.
     pub fn is_recorded(&self, has_task: bool) -> bool {
         match self.code.as_str() {
-            "budget_exceeded" | "service_suspended" | "too_much_held" => true,
+            "budget_exceeded" | "service_suspended" | "too_much_held" | "call_limit" => true,
             "service_deferred" => has_task,
             _ => false,
         }

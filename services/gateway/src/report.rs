@@ -104,6 +104,9 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
     };
     body["model"] = json!(test.name);
     let call = Call {
+        other_models: [].into(),
+        objects: Vec::new(),
+        is_codex: false,
         caller: Credential {
             task_id: None,
             key_id: None,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
@@ -14,7 +15,7 @@ use crate::chain::{self, Chain};
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::turn::Turn;
-use crate::{estimate, usage};
+use crate::{estimate, usage, wire};
 
 /// A call is refused if it cannot afford this many output tokens.
 const LEAST_OUTPUT: u32 = 1024;
@@ -42,6 +43,15 @@ pub struct Identity {
     /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
     pub digest: Uuid,
     pub turn: Turn,
+}
+
+/// The members of a tool that refer to something at the provider.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Tool {
+    pub model: Value,
+    pub container: Value,
+    pub environment: Value,
 }
 
 /// A parsed request.
@@ -84,7 +94,7 @@ impl ModelRequest {
             body,
         };
         request.read_model()?;
-        if !route.cap_members().is_empty() {
+        if route.has_output() {
             request.read_output()?;
         }
         Ok(request)
@@ -92,10 +102,7 @@ impl ModelRequest {
 
     fn read_model(&mut self) -> Result<(), GatewayError> {
         let model: Option<String> = self.member("model", "a string")?;
-        let is_name = |name: &String| {
-            (1..=LONGEST_MODEL).contains(&name.chars().count()) && !name.contains(char::is_control)
-        };
-        self.model = model.filter(is_name).ok_or_else(|| {
+        self.model = model.filter(|it| is_model_name(it)).ok_or_else(|| {
             GatewayError::invalid_request("`model` must be the name of a model: devart model list")
         })?;
         Ok(())
@@ -123,7 +130,7 @@ impl ModelRequest {
         Ok(())
     }
 
-    fn raw(&self, name: &str) -> Option<&str> {
+    pub fn raw(&self, name: &str) -> Option<&str> {
         self.all().find(|it| it.0 == name).map(|(_, raw)| raw)
     }
 
@@ -134,6 +141,23 @@ impl ModelRequest {
 
     pub fn has(&self, name: &str) -> bool {
         self.raw(name).is_some_and(|raw| raw != "null")
+    }
+
+    /// Whether the body has this text.
+    pub fn contains(&self, text: &str) -> bool {
+        self.body.contains(text)
+    }
+
+    pub fn tools(&self) -> Vec<Tool> {
+        let tools = self
+            .member::<Vec<&RawValue>>("tools", "a list")
+            .ok()
+            .flatten();
+        tools
+            .iter()
+            .flatten()
+            .filter_map(|it| read(it.get()))
+            .collect()
     }
 
     /// In bytes.
@@ -157,7 +181,7 @@ impl ModelRequest {
 
     pub fn value(&self, name: &str) -> Value {
         let raw = self.raw(name).unwrap_or("null");
-        serde_json::from_str(raw).unwrap_or_default()
+        wire::parse(raw)
     }
 
     fn member<'a, T: Deserialize<'a>>(
@@ -247,6 +271,29 @@ impl ModelRequest {
             Chain::of(messages.into_iter().map(|it| it.get().into())),
         )
     }
+}
+
+pub fn is_model_name(name: &str) -> bool {
+    (1..=LONGEST_MODEL).contains(&name.chars().count()) && !name.contains(char::is_control)
+}
+
+/// Reads a part of a request. Of a repeated member the last one counts, as it does for providers.
+pub fn read<T: DeserializeOwned>(json: &str) -> Option<T> {
+    serde_json::from_str(json)
+        .or_else(|_| serde_json::from_value(wire::parse(json)))
+        .ok()
+}
+
+/// The body with this `model` in place of its own, for Azure's routes. Invalid JSON stays as it is.
+pub fn with_model(body: Vec<u8>, model: &str) -> Vec<u8> {
+    let Ok(members) = serde_json::from_slice::<BTreeMap<String, &RawValue>>(&body) else {
+        return body;
+    };
+    let mut text = format!("\"model\":{}", Value::from(model));
+    for (name, raw) in members.iter().filter(|it| it.0 != "model") {
+        push_member(&mut text, name, raw.get());
+    }
+    format!("{{{text}}}").into_bytes()
 }
 
 /// Of a repeated member only the last one is kept, so the provider reads what the gateway read.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::{Request, State};
+use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -19,10 +19,10 @@ use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::incoming::Call;
 use crate::relay::Whole;
-use crate::request::ModelRequest;
+use crate::request::{self, ModelRequest};
 use crate::state::Gateway;
 use crate::store::Model;
-use crate::{providers, tags};
+use crate::{other_models, provider_objects, providers, tags};
 
 pub const LARGEST_BODY: usize = 32 * 1024 * 1024;
 
@@ -33,20 +33,28 @@ const MOST_DISCARDED: usize = 8 * LARGEST_BODY;
 pub const BODY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Anthropic's clients append `/v1` to the base URL and OpenAI's do not. With all of these, either
-/// form of the base URL works for both.
-const PREFIXES: [&str; 3] = ["/v1", "/v1/v1", ""];
+/// form of the base URL works for both. Azure's clients append `/openai`.
+const PREFIXES: [&str; 6] = ["/v1", "/v1/v1", "", "/openai", "/openai/v1", "/v1/openai"];
+
+/// The client's headers that reach the provider, besides Anthropic's.
+const PASSED_ON: [&str; 2] = ["openai-beta", "x-openai-internal-codex-responses-lite"];
 
 pub fn router(gateway: Arc<Gateway>) -> Router {
     let mut router = Router::new();
     for prefix in PREFIXES {
         for route in Endpoint::ALL {
-            let handler = async move |State(gateway), request| {
-                let served = serve(gateway, route, request).await;
+            let handler = async move |State(gateway), model: Option<Path<String>>, request| {
+                let served = serve(gateway, route, model.map(|it| it.0), request).await;
                 served.unwrap_or_else(|error| error.respond(route))
             };
             router = router.route(&format!("{prefix}{}", route.path()), post(handler));
+            if prefix.ends_with("/openai") {
+                let path = format!("{prefix}/deployments/{{model}}{}", route.path());
+                router = router.route(&path, post(handler));
+            }
         }
         router = router.route(&format!("{prefix}/models"), get(list_models));
+        router = router.route(&format!("{prefix}/models/{{*name}}"), get(get_model));
     }
     router
         .method_not_allowed_fallback(no_such_route)
@@ -57,6 +65,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
 async fn serve(
     gateway: Arc<Gateway>,
     route: Endpoint,
+    model_in_path: Option<String>,
     request: Request,
 ) -> Result<Response, GatewayError> {
     let (head, body) = request.into_parts();
@@ -69,8 +78,18 @@ async fn serve(
     };
     let request = body
         .unwrap_or_else(timed_out)
+        .map(|body| match &model_in_path {
+            Some(model) => request::with_model(body, model),
+            None => body,
+        })
         .and_then(|body| ModelRequest::parse(route, body))
-        .and_then(|request| tags::of(&head.headers).map(|tags| (request, tags)));
+        .and_then(|request| {
+            Ok((
+                tags::of(&head.headers)?,
+                other_models::named_in(&request)?,
+                request,
+            ))
+        });
     if let Err(error) = &request
         && route != Endpoint::CountTokens
     {
@@ -79,16 +98,27 @@ async fn serve(
             .record_refusal(&caller, route, None, error)
             .await;
     }
-    let (request, tags) = request?;
+    let (tags, other_models, request) = request?;
     // OpenAI's and Anthropic's libraries send this.
     let retries = head.headers.get("x-stainless-retry-count");
     let call = Call {
         caller,
+        other_models,
+        objects: provider_objects::in_request(&request),
+        is_codex: head
+            .headers
+            .get("originator")
+            .is_some_and(|it| it.as_bytes().to_ascii_lowercase().starts_with(b"codex")),
         request: Arc::new(request),
         tags,
         is_retry: retries.is_some_and(|count| count != "0"),
         test_of: None,
-        query: head.uri.query().map(str::to_owned),
+        // Azure's `api-version` does not apply to the provider's URL.
+        query: head
+            .uri
+            .query()
+            .filter(|_| !head.uri.path().contains("/openai/"))
+            .map(str::to_owned),
         headers: passed_on(&head.headers),
     };
     if route == Endpoint::CountTokens {
@@ -130,7 +160,7 @@ pub async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
 
 /// The client's headers that reach the provider.
 fn passed_on(headers: &HeaderMap) -> HeaderMap {
-    let is_passed = |name: &str| name.starts_with("anthropic-") || name == "openai-beta";
+    let is_passed = |name: &str| name.starts_with("anthropic-") || PASSED_ON.contains(&name);
     let passed = headers.iter().filter(|(name, _)| is_passed(name.as_str()));
     passed
         .map(|(name, value)| (name.clone(), value.clone()))
@@ -168,19 +198,42 @@ async fn count_tokens(gateway: &Gateway, call: Call) -> Result<Response, Gateway
     Ok(whole.sanitized(request.route, provider).into_response())
 }
 
-/// One list with the members of both OpenAI's and Anthropic's.
+/// With the members of both OpenAI's and Anthropic's.
+fn entry(model: &Model) -> Value {
+    json!({
+        "id": model.name, "object": "model", "created": model.created_at.unix_timestamp(),
+        "owned_by": model.provider, "type": "model", "display_name": model.name,
+        "created_at": model.created_at.format(&Rfc3339).ok(),
+    })
+}
+
+async fn get_model(
+    State(gateway): State<Arc<Gateway>>,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+) -> Response {
+    let unknown = || GatewayError::unknown_model(&name, &[]);
+    let found = async {
+        let caller = Credential::of(&headers)?;
+        match request::is_model_name(&name) {
+            true => models(&gateway, &caller, Some(&name))
+                .await?
+                .pop()
+                .ok_or_else(unknown),
+            false => Err(unknown()),
+        }
+    };
+    match found.await {
+        Ok(model) => Json(entry(&model)).into_response(),
+        Err(error) => error.respond(format_of(&headers)),
+    }
+}
+
 async fn list_models(State(gateway): State<Arc<Gateway>>, headers: HeaderMap) -> Response {
     let listed = async { models(&gateway, &Credential::of(&headers)?, None).await };
     let models = match listed.await {
         Ok(models) => models,
         Err(error) => return error.respond(format_of(&headers)),
-    };
-    let entry = |model: &Model| {
-        json!({
-            "id": model.name, "object": "model", "created": model.created_at.unix_timestamp(),
-            "owned_by": model.provider, "type": "model", "display_name": model.name,
-            "created_at": model.created_at.format(&Rfc3339).ok(),
-        })
     };
     let [first, last] = [models.first(), models.last()].map(|it| it.map(|model| &model.name));
     let data: Value = models.iter().map(entry).collect();

@@ -15,7 +15,7 @@ use crate::state::Gateway;
 use crate::store::Admission;
 use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
-use crate::{conversation, observe, wire};
+use crate::{conversation, observe, prefixes, provider_objects, wire};
 
 /// How long a settlement is retried while the database is away. After that the hold is presumed
 /// spent.
@@ -58,6 +58,10 @@ impl Held {
         let (request, cap) = (&self.request, self.admission.output_cap);
         let reported = Usage::reported(request.route, response);
         let estimated = reported.is_none() || outcome != SUCCEEDED;
+        let (prompt_prefix, prefixes) = match reported {
+            Some(_) => (prefixes::of(request).pop(), Vec::new()),
+            None => (None, prefixes::of(request)),
+        };
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
             usage.add(INPUT, request.input_tokens);
@@ -68,8 +72,20 @@ impl Held {
             let so_far = usage.units.get(OUTPUT).copied().unwrap_or_default();
             usage.add(OUTPUT, output_tokens.min(most).saturating_sub(so_far));
         }
+        let names = [
+            &*self.admission.upstream,
+            response["model"].as_str().unwrap_or_default(),
+        ];
+        if request.route == Endpoint::Chat && names.into_iter().any(usage::always_searches) {
+            usage.add("web_search", 1);
+        }
         Ending {
             outcome,
+            objects: provider_objects::in_response(request, response),
+            other_models: std::mem::take(&mut usage.other_models),
+            prefixes,
+            prompt_prefix,
+            input_estimate: prompt_prefix.map(|_| request.input_tokens.max(1)),
             reasoning_tokens: usage.reasoning_tokens.and_then(|it| it.try_into().ok()),
             usage: Some(usage),
             estimated,

@@ -1,4 +1,4 @@
-//! The header `x-devart-tags`, by which cost reports group calls.
+//! The headers `x-devart-tags` and `x-devart-customer`, by which cost reports group calls.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,9 @@ use axum::http::HeaderMap;
 use crate::error::GatewayError;
 
 const HEADER: &str = "x-devart-tags";
+/// As in `devart_private.with_customer`.
+const CUSTOMER_TAG: &str = "devart:customer";
+const LONGEST_CUSTOMER: usize = 200;
 const MOST_TAGS: usize = 10;
 const LONGEST_NAME: usize = 40;
 const LONGEST_VALUE: usize = 100;
@@ -29,6 +32,20 @@ pub fn of(headers: &HeaderMap) -> Result<Tags, GatewayError> {
                     "a call can have at most {MOST_TAGS} tags"
                 )));
             }
+        }
+    }
+    for header in headers.get_all("x-devart-customer") {
+        let customer = str::from_utf8(header.as_bytes()).unwrap_or_default();
+        if !(1..=LONGEST_CUSTOMER).contains(&customer.chars().count())
+            || customer.contains(char::is_control)
+            || tags
+                .insert(CUSTOMER_TAG.to_owned(), customer.to_owned())
+                .is_some()
+        {
+            return Err(GatewayError::invalid_request(format!(
+                "The header x-devart-customer must be sent once, with 1 to {LONGEST_CUSTOMER} \
+                 printable characters in UTF-8."
+            )));
         }
     }
     Ok(tags)

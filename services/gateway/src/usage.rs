@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rust_decimal::Decimal;
+use serde::Serialize;
 use serde_json::Value;
 
 use crate::endpoint::Endpoint;
@@ -40,6 +41,15 @@ pub struct Usage {
     pub units: BTreeMap<&'static str, u64>,
     /// Part of the output.
     pub reasoning_tokens: Option<u64>,
+    /// Not part of the units.
+    pub other_models: Vec<OtherModel>,
+}
+
+/// What an advisor or a server-side fallback used.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct OtherModel {
+    model: String,
+    tokens: BTreeMap<&'static str, u64>,
 }
 
 impl Usage {
@@ -67,7 +77,9 @@ impl Usage {
                 usage.add_openai(reported, "input", "output");
             }
             Endpoint::Chat => usage.add_openai(reported, "prompt", "completion"),
-            Endpoint::Responses => usage.add_openai(reported, "input", "output"),
+            Endpoint::Responses | Endpoint::Compact => {
+                usage.add_openai(reported, "input", "output")
+            }
             Endpoint::Messages | Endpoint::CountTokens => usage.add_anthropic(reported),
         }
         if usage.units.is_empty() {
@@ -84,11 +96,6 @@ impl Usage {
             };
             usage.add(unit, calls.filter(|it| !is_free(it)).count() as u64);
         }
-        // OpenAI's search models search once per chat completion, and do not report it.
-        let model = response["model"].as_str().unwrap_or_default();
-        let searches =
-            route == Endpoint::Chat && model.starts_with("gpt-") && model.contains("-search-");
-        usage.add("web_search", searches.into());
         Some(usage)
     }
 
@@ -122,25 +129,55 @@ impl Usage {
         self.reasoning_tokens = written["reasoning_tokens"].as_u64();
     }
 
-    /// Input excludes the cache, and the totals exclude compaction.
+    /// Input excludes the cache.
+    fn add_anthropic_tokens(&mut self, part: &Value) {
+        let cache_write = count(&part["cache_creation_input_tokens"]);
+        let for_an_hour = count(&part["cache_creation"]["ephemeral_1h_input_tokens"]);
+        self.add(INPUT, count(&part["input_tokens"]));
+        self.add(
+            "cached_input_token",
+            count(&part["cache_read_input_tokens"]),
+        );
+        self.add("cache_write_token", cache_write.saturating_sub(for_an_hour));
+        self.add("cache_write_1h_token", for_an_hour);
+        self.add(OUTPUT, count(&part["output_tokens"]));
+    }
+
+    fn add_other_model(&mut self, part: &Value) {
+        let mut other = Self::default();
+        other.add_anthropic_tokens(part);
+        self.other_models.push(OtherModel {
+            model: part["model"].as_str().unwrap_or_default().replace('\0', ""),
+            tokens: other.units,
+        });
+        self.units.entry(INPUT).or_default();
+    }
+
+    /// The totals exclude compaction and advisors. After a fallback they are the last model's, so
+    /// each attempt is counted instead. One that was declined before any output is usually free.
     fn add_anthropic(&mut self, usage: &Value) {
-        let compactions = items(&usage["iterations"]).filter(|it| it["type"] == "compaction");
-        for part in std::iter::once(usage).chain(compactions) {
-            let cache_write = count(&part["cache_creation_input_tokens"]);
-            let for_an_hour = count(&part["cache_creation"]["ephemeral_1h_input_tokens"]);
-            self.add(INPUT, count(&part["input_tokens"]));
-            self.add(
-                "cached_input_token",
-                count(&part["cache_read_input_tokens"]),
-            );
-            self.add("cache_write_token", cache_write.saturating_sub(for_an_hour));
-            self.add("cache_write_1h_token", for_an_hour);
-            self.add(OUTPUT, count(&part["output_tokens"]));
+        let parts = || items(&usage["iterations"]);
+        let has_fallback = parts().any(|it| it["type"] == "fallback_message");
+        if !has_fallback {
+            self.add_anthropic_tokens(usage);
+        }
+        for part in parts() {
+            match part["type"].as_str().unwrap_or_default() {
+                "message" if !has_fallback || count(&part["output_tokens"]) == 0 => (),
+                "compaction" => self.add_anthropic_tokens(part),
+                "message" if part["model"].is_null() => self.add_anthropic_tokens(part),
+                _ => self.add_other_model(part),
+            }
         }
         let searches = &usage["server_tool_use"]["web_search_requests"];
         self.add("web_search", count(searches));
         self.reasoning_tokens = usage["output_tokens_details"]["thinking_tokens"].as_u64();
     }
+}
+
+/// Whether it is one of OpenAI's chat models that search once per call, and do not report it.
+pub fn always_searches(model: &str) -> bool {
+    model.contains("gpt-") && model.contains("-search-")
 }
 
 /// The service tiers in which a response was served.

@@ -267,6 +267,7 @@ pub enum Scope {
     Run,
     User,
     Key,
+    Customer,
     Project,
     Total,
 }
@@ -281,6 +282,7 @@ impl Scope {
             Self::Run => "run",
             Self::User => "user",
             Self::Key => "key",
+            Self::Customer => "customer",
             Self::Project => "project",
             Self::Total => "total",
         }

@@ -130,8 +130,17 @@ create or replace trigger service_prices_audit after insert or update or delete
     on devart.service_prices
     for each row execute function devart_private.audit();
 
-create or replace trigger budgets_audit after insert or delete on devart.budgets
-    for each row execute function devart_private.audit();
+-- The budgets that come and go with each task or customer are not recorded.
+create or replace trigger budgets_audit after insert on devart.budgets
+    for each row when (not new.with_task and not (new.scope = 'customer' and new.from_default))
+    execute function devart_private.audit();
+create or replace trigger budgets_delete_audit after delete on devart.budgets
+    for each row when (not old.with_task or pg_trigger_depth() = 0)
+    execute function devart_private.audit();
 create or replace trigger budgets_update_audit
     after update of budget_usd, period, time_zone, hard_limit, alert_thresholds on devart.budgets
-    for each row execute function devart_private.audit();
+    for each row when (case old.scope
+        when 'task' then old.from_default = new.from_default
+        when 'customer' then not new.from_default or old.hard_limit <> new.hard_limit
+        else true end)
+    execute function devart_private.audit();

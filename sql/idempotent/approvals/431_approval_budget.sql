@@ -136,7 +136,14 @@ begin
         perform devart_private.refuse_argument(
             'approval_id', 'The task is no longer waiting for this approval.', '55000');
     end if;
-    if p_substitute is not null then
+    if p_approval.detail ->> 'code' = 'call_limit' then
+        if p_substitute is not null then
+            perform devart_private.refuse_argument(
+                'decision', 'A fallback does not lift the limit on calls. Approve or reject.');
+        end if;
+        perform devart_private.resume_task(v_task_id);
+        return;
+    elsif p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.
         update devart.tasks t set service_id = p_substitute where t.id = v_task_id;
         v_wait.service_id := p_substitute;
@@ -176,6 +183,7 @@ set search_path = pg_catalog, pg_temp as $$
     where a.subject = 'budget' and a.subject_id = p_task_id and a.decision = 'revise'
       and a.detail ->> 'service_id' = p_service_id::text
       and (a.detail ->> 'call_usd')::numeric <= p_needed_usd
+      and (p_needed_usd = 0 or not a.detail ? 'call_limit')
       and devart_private.is_same_life(p_task_id, a.created_at)
     order by a.created_at desc limit 1
 $$;

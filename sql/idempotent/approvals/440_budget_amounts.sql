@@ -28,7 +28,8 @@ begin
     perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
     v_approval := devart_private.open_approval(approve_budget.approval_id);
     select w.needed_usd into v_least_usd from devart_private.budget_waits w
-    where w.task_id = v_approval.subject_id and v_approval.subject = 'budget';
+    where w.task_id = v_approval.subject_id and v_approval.subject = 'budget'
+      and not v_approval.detail ? 'call_limit';
     if not found then
         perform devart_private.refuse_argument('amount_usd', 'applies only to budget requests');
     elsif coalesce(approve_budget.amount_usd < v_least_usd, true) then

@@ -111,7 +111,9 @@ begin
             when p_approval.subject = 'budget' then (
                 select jsonb_build_object(
                     'reason', left(p_approval.detail ->> 'reason', 1000),
-                    'usd', p_approval.detail ->> 'needed_usd', 'service', s.name,
+                    'usd', case when not p_approval.detail ? 'call_limit'
+                        then p_approval.detail ->> 'needed_usd' end,
+                    'service', s.name,
                     'is_whole', devart_private.is_shown_as_it_is(v_task.title, 200)
                         and devart_private.is_shown_as_it_is(s.name, 200))
                 from (select (p_approval.detail ->> 'service_id')::uuid) d (service_id)

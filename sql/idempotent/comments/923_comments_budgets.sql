@@ -70,3 +70,12 @@ comment on function devart.set_rate_limit is
 comment on function devart.rate_limits is
     'Lists rate limits with their usage in the last minute. Deployments and tool servers are '
     'listed even without a limit.';
+comment on function devart.update_budget_defaults is
+    'Changes the project''s customer_budget_usd, customer_budget_period, task_budget_usd and '
+    'task_call_limit. Null removes a limit. For admins.';
+comment on column devart.budgets.with_task is
+    'The budget was created with its task, and is deleted with it.';
+comment on column devart.model_calls.ticket is
+    'Identifies the gateway''s request for admission, in case its response is lost.';
+comment on column devart.model_calls.prompt_prefix is
+    'A digest of most of the prompt. With input_estimate, it prices an interrupted later turn.';

@@ -60,7 +60,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The same rows as devart_private.report_days has them. The user is the owner of the personal key,
--- or the first user among the creators of the task's ancestors and the task.
+-- or the first user among the creators of the task's ancestors and the task. The customer is a tag.
 create or replace function devart_private.report_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -75,9 +75,13 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             where t.id = c.task_id and exists (select from auth.users a where a.id = u.id)
             order by u.place limit 1) end, '00000000-0000-0000-0000-000000000000'),
         coalesce(c.key_id, '00000000-0000-0000-0000-000000000000'),
-        coalesce(sha256(convert_to(c.tags::text, 'UTF8')), ''), c.tags,
+        coalesce(sha256(convert_to(g.tags::text, 'UTF8')), ''), g.tags,
         sum(c.amount_usd), count(*) filter (where c.kind = 'settle')
     from devart.charges c
+    cross join lateral (
+        select coalesce(case when c.task_id is not null then (
+            select devart_private.with_customer(c.tags, t.customer) from devart.tasks t
+            where t.id = c.task_id and t.customer is not null) end, c.tags) as tags offset 0) g
     where c.id > p_after and c.id <= p_to and c.kind in ('settle', 'overage', 'adjustment')
       and (p_day is null or (c.created_at at time zone 'UTC')::date = p_day)
       and (p_project_id is null or c.project_id = p_project_id)

@@ -1,8 +1,9 @@
 -- Cost reports by project, user, key, model, month and tag.
 
--- groups: any of project, user, key, model, month and day, and one tag:NAME. Columns that are not
--- asked for are null. Grouping by project covers all projects for those who read all costs, unless
--- all_projects is false. Errors: 22023, 42501 all_projects without that right.
+-- groups: any of project, user, key, model, month and day, and either customer or one tag:NAME,
+-- whose value is in the column tag. Columns that are not asked for are null. Grouping by project
+-- covers all projects for those who read all costs, unless all_projects is false.
+-- Errors: 22023, 42501 all_projects without that right.
 create or replace function devart.cost_report(
     groups text[], since date default null, until date default null,
     all_projects boolean default null
@@ -15,7 +16,10 @@ language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 declare
     v_none constant uuid := '00000000-0000-0000-0000-000000000000';
-    v_tags constant text[] := array(select g from unnest(groups) g where g like 'tag:_%');
+    v_tags constant text[] := array(
+        select g from unnest(groups) g where g like 'tag:_%' or g = 'customer');
+    v_tag constant text :=
+        case v_tags[1] when 'customer' then 'devart:customer' else substr(v_tags[1], 5) end;
     v_reads_all constant boolean := devart.reads_all_costs();
     v_role constant devart.app_role := devart.get_my_role();
     v_me constant uuid := devart.my_user_id();
@@ -24,7 +28,8 @@ begin
     if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
        or groups = '{}' then
         perform devart_private.refuse_argument(
-            'groups', 'must contain only project, user, key, model, month, day and one tag:NAME');
+            'groups',
+            'must contain only project, user, key, model, month, day and one tag:NAME or customer');
     elsif all_projects and not v_reads_all then
         perform devart_private.refuse_argument(
             'all_projects',
@@ -48,7 +53,7 @@ begin
             case when 'model' = any (groups) then d.service_id end as service_id,
             case when 'month' = any (groups) then to_char(d.day::timestamp, 'YYYY-MM') end as month,
             case when 'day' = any (groups) then d.day end as day,
-            d.tags ->> substr(v_tags[1], 5) as tag,
+            d.tags ->> v_tag as tag,
             sum(d.calls)::bigint as calls, sum(d.spent_usd) as spent_usd
         from (
             select r.* from devart_private.report_days r

@@ -1,5 +1,22 @@
 -- Prices of models: finding them in the catalog, copying them, and keeping them up to date.
 
+-- The catalog's providers for a provider of the gateway. A suffix such as _eu is ignored.
+create or replace function devart_private.catalog_providers(p_provider text)
+returns text[] language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_vendor constant text := split_part(p_provider, '_', 1);
+begin
+    return case when p_provider is null then '{anthropic,openai}' else p_provider || case
+        when v_vendor = 'azure' then '{azure,anthropic,openai}'
+        when v_vendor in ('gemini', 'vertex', 'vertexai', 'googleai') then '{google}'
+        when v_vendor = 'claude' then '{anthropic}'
+        when v_vendor = 'grok' or p_provider = 'x_ai' then '{xai}'
+        when v_vendor in ('togetherai', 'mistralai', 'fireworksai') then array[left(v_vendor, -2)]
+        else array_remove(array[v_vendor], p_provider) end end;
+end
+$$;
+
 -- The catalog's entry for a model, also under its name without a date or -latest. Without a
 -- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
 create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
@@ -9,12 +26,10 @@ declare
     v_names constant text[] := array[
         p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
         -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-        regexp_replace(p_upstream, '-[0-9]{8}$', '-0')];
-    v_providers constant text[] := case
-        when p_provider is null then '{openai,anthropic}'
-        when split_part(p_provider, '_', 1) = 'azure'
-            then array[p_provider, 'azure', 'openai', 'anthropic']
-        else array[p_provider] end;
+        regexp_replace(p_upstream, '-[0-9]{8}$', '-0'),
+        -- Gemini lists its models with this prefix.
+        substring(p_upstream from '^models/(.*)')];
+    v_providers constant text[] := devart_private.catalog_providers(p_provider);
 begin
     return (
         select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
@@ -57,10 +72,7 @@ create or replace function devart_private.catalog_matches(p_provider text, p_pat
 returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
-    where (c.provider = p_provider
-           or p_provider is null and c.provider in ('openai', 'anthropic')
-           or split_part(p_provider, '_', 1) = 'azure'
-              and c.provider in ('azure', 'openai', 'anthropic'))
+    where c.provider = any ((select devart_private.catalog_providers(p_provider))::text[])
       and devart_private.matches_model_pattern(c.model, p_pattern)
     order by c.model, c.provider = p_provider desc, c.provider = 'azure' desc
 $$;

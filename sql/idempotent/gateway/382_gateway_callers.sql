@@ -80,24 +80,25 @@ $$;
 -- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
 -- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
 -- order. With p_skip_locked, the token of a task that is locked already is not accepted.
-drop function if exists devart_private.gateway_caller(uuid, text, bytea);
+drop function if exists devart_private.gateway_caller(uuid, text, bytea),
+    devart_private.gateway_caller(uuid, text, bytea, boolean);
 create or replace function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
     out user_id uuid, out role devart.app_role, out models text[], out tools text[],
-    out refusal text
+    out refusal text, out customer text
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if p_task_id is not null and p_skip_locked then
-        select t.project_id, t.agent_id, t.attempt, t.retry_count
-        into project_id, agent_id, attempt, retry_count
+        select t.project_id, t.agent_id, t.attempt, t.retry_count, t.customer
+        into project_id, agent_id, attempt, retry_count, customer
         from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update skip locked;
     elsif p_task_id is not null then
-        select t.project_id, t.agent_id, t.attempt, t.retry_count
-        into project_id, agent_id, attempt, retry_count
+        select t.project_id, t.agent_id, t.attempt, t.retry_count, t.customer
+        into project_id, agent_id, attempt, retry_count, customer
         from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update;
     elsif starts_with(p_key_id, 'dvk_') then
@@ -121,6 +122,31 @@ begin
           and k.revoked_at is null and coalesce(k.expires_at > now(), true)
           and a.status <> 'DEACTIVATED';
     end if;
+end
+$$;
+
+-- Holds, charges and reports carry a call's customer as a tag that x-devart-tags cannot set.
+create or replace function devart_private.with_customer(p_tags jsonb, p_customer text)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_customer is null then nullif(p_tags, '{}')
+        else coalesce(p_tags, '{}') || jsonb_build_object('devart:customer', p_customer) end;
+end
+$$;
+
+-- Why a caller may not name the customer in p_tags, or null. The other arguments are from
+-- gateway_caller.
+create or replace function devart_private.customer_refusal(
+    p_tags jsonb, p_customer text, p_key_id uuid, p_user_id uuid
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_tags ->> 'devart:customer' <> coalesce(p_customer, '')
+            and (p_key_id is null or p_user_id is not null)
+        then 'only an application''s gateway key can send x-devart-customer. A task''s calls have '
+            'the customer that the task was created with' end;
 end
 $$;
 

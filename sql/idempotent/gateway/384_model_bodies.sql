@@ -101,7 +101,7 @@ begin
     select
         ('{' || concat_ws(',',
             devart_private.read_chain(b.day, o.id, b.members),
-            case c.route when 'responses' then '"input":[' else '"messages":[' end
+            case when c.route in ('responses', 'compact') then '"input":[' else '"messages":[' end
                 || devart_private.read_chain(b.day, o.id, b.messages) || ']'
         ) || '}')::json,
         b.response::json, b.known_messages
@@ -172,6 +172,7 @@ begin
         where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
         order by o.id limit p_limit));
     get diagnostics v_calls = row_count;
-    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit);
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit)
+        + devart_private.forget_provider_objects(p_limit);
 end
 $$;

@@ -92,7 +92,7 @@ $$;
 
 -- reserve_model_call at the call's own prices. That function knows only the service's, so it is
 -- given the numbers of tokens that cost the same at those. A discount is not counted on, since the
--- provider may not grant it.
+-- provider may not grant it. p_call.cost_usd is held in addition, for other models.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -109,12 +109,13 @@ declare
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' then
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
         v_input_factor := coalesce(
-            devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+            (devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+                + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
             / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
         v_output_factor := greatest(1e-9, coalesce(
             devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)

@@ -17,7 +17,8 @@ set search_path = pg_catalog, pg_temp as $$
                 union all
                 select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
                 where b.id = any (devart_private.budgets_of(
-                    coalesce(p_call.key_id, p_call.agent_id), p_call.task_id))) l
+                    coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
+                        devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
                 - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
 $$;
@@ -48,12 +49,13 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn,
+        customer
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
-        p_call.user_id, p_call.tags, p_call.turn
+        p_call.user_id, p_call.tags, p_call.turn, p_call.customer
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
@@ -96,7 +98,7 @@ begin
             union all
             select b.id, b.budget_usd, b.period from devart.budgets b) l
         where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
-    if v_answer ->> 'scope' in ('project', 'key')
+    if v_answer ->> 'scope' in ('project', 'key', 'customer')
         or v_answer ->> 'scope' = 'user' and p_call.user_id is not null then
         v_answer := v_answer || jsonb_build_object(
             'budget',
@@ -209,7 +211,8 @@ $$;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
 -- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
--- offered, and test_of (the model whose test this is; it needs no key and has no fallback).
+-- offered, ticket (for release_unsent_calls), objects and other_models (that the request names),
+-- and test_of (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -239,6 +242,7 @@ declare
     v_left int;
     v_over_limit jsonb;
     v_name text;
+    v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -262,7 +266,8 @@ begin
     v_call.project_id := v_caller.project_id;
     v_call.key_id := v_caller.key_id;
     v_call.user_id := v_caller.user_id;
-    v_call.tags := nullif(p_options -> 'tags', '{}');
+    v_call.tags := devart_private.with_customer(p_options -> 'tags', v_caller.customer);
+    v_call.customer := v_call.tags ->> 'devart:customer';
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -286,6 +291,17 @@ begin
     if v_answer is not null then
         return v_answer;
     end if;
+    v_reason := devart_private.customer_refusal(
+        p_options -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id);
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'customer_not_allowed', 'reason', v_reason);
+    elsif p_options -> 'objects' <> '[]'
+        and devart_private.has_foreign_object(v_call, p_options -> 'objects') then
+        return jsonb_build_object('verdict', 'refused', 'code', 'object_not_allowed', 'reason',
+            'the request refers to a stored response, conversation or container of another '
+            'project or user');
+    end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
     if v_model.id is null then
@@ -300,6 +316,8 @@ begin
     if v_kind is null then
         return jsonb_build_object(
             'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
+    elsif p_task_id is not null and p_failed = '{}' and devart_private.calls_left(v_call) <= 0 then
+        return devart_private.refuse_over_call_limit(v_call);
     end if;
 
     <<models>>
@@ -315,6 +333,19 @@ begin
             exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
                 and v_over_limit ->> 'code' = 'rate_limited';
             v_call.deployment_id := v_deployment.id;
+            if p_options -> 'other_models' <> '[]' then
+                v_reason := devart_private.other_model_refusal(
+                    v_call.project_id, v_caller.models, v_deployment.provider,
+                    p_options -> 'other_models');
+                if v_reason is not null then
+                    return jsonb_build_object(
+                        'verdict', 'refused', 'code', 'model_not_allowed', 'reason', v_reason);
+                end if;
+                select max(devart_private.other_model_cost(v_deployment.provider, n.name,
+                    jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
+                into v_call.cost_usd
+                from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
+            end if;
             v_answer := devart_private.hold_affordable_call(
                 v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                 p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
@@ -360,12 +391,13 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn
+        provider, turn, customer, ticket
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn
+        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn, v_call.customer,
+        (p_options ->> 'ticket')::uuid
     )
     returning * into v_call;
     return v_answer

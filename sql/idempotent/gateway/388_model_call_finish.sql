@@ -16,7 +16,11 @@ begin
           and o.expires_at < clock_timestamp() + v_ttl / 2
         for no key update skip locked));
     return array(
-        select c.id from devart.model_calls c left join devart.tasks t on t.id = c.task_id
+        select c.id from (
+            select m.id, m.task_id, m.project_id from devart.model_calls m
+            union all
+            select o.id, o.task_id, o.project_id from devart.tool_calls o) c
+        left join devart.tasks t on t.id = c.task_id
         where c.id = any (p_ids) and c.task_id is not null
           and (coalesce(t.status = 'CANCELLED', true)
                or exists (
@@ -103,17 +107,19 @@ begin
     for v_call in
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
-             status_code, error, first_byte_ms, duration_ms, turn) = (
+             status_code, error, first_byte_ms, duration_ms, turn, prompt_prefix,
+             input_estimate) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
-                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn)
+                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn),
+                r.prompt_prefix, r.input_estimate
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
-                duration_ms int, reply jsonb))
+                duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -139,11 +145,9 @@ end
 $$;
 
 -- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
--- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, reply, tiers and billed_usd. Returns the costs in US dollars,
--- in the order of p_ids. Calling it again changes nothing; a call that was presumed spent is
--- corrected.
+-- requests and responses (see store_model_bodies). A result is an Ending
+-- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
+-- it again changes nothing; a call that was presumed spent is corrected.
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
     p_parts text[], p_responses text[], p_streams text[]
@@ -202,9 +206,20 @@ begin
                     v_call, (v_result ->> 'pin')::uuid, (v_result ->> 'response_digest')::uuid);
             end if;
         end if;
+        if v_result -> 'objects' <> '[]' then
+            perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
+        end if;
+        if v_result -> 'prefixes' <> '[]' then
+            p_usages[v_at] := devart_private.estimate_from_earlier_turn(
+                v_call, p_usages[v_at], v_result -> 'prefixes');
+        end if;
         if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
             p_usages[v_at] := devart_private.reprice_model_call(
                 v_call, p_usages[v_at], v_result -> 'tiers', (v_result ->> 'billed_usd')::numeric);
+        end if;
+        if v_result -> 'other_models' <> '[]' and v_result ->> 'billed_usd' is null then
+            p_usages[v_at] := devart_private.add_other_models(
+                v_call, p_usages[v_at], v_result -> 'other_models');
         end if;
         if p_usages[v_at] is null and v_call.id = any (v_open) then
             v_release_ids := v_release_ids || v_call.id;

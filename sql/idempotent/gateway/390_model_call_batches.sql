@@ -23,7 +23,9 @@ begin
     with asked as (
         select array_agg((p.call).service_id) as services,
             array_agg((p.call).project_id) as projects, array_agg((p.call).agent_id) as agents,
-            array_agg((p.call).key_id) as keys, array_agg((p.call).task_id) as tasks,
+            array_agg((p.call).key_id) as keys,
+            array_agg(coalesce((p.call).task_id, devart_private.customer_scope_id(
+                (p.call).project_id, (p.call).customer))) as tasks,
             array_agg(p.input_unit) as units, array_agg(p.input_tokens) as inputs,
             array_agg(p.held_output) as outputs, array_agg(p.choices) as choices,
             array_agg(p.held_prices) as prices
@@ -61,11 +63,12 @@ begin
         insert into devart.model_calls (
             id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
             streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider, turn)
+            provider, turn, customer, ticket)
         select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
             (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
             (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn
+            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn, (t.c).customer,
+            (t.c).ticket
         from taken t
     )
     select array(select t.place from taken t) into v_places;
@@ -84,6 +87,8 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_count constant int := jsonb_array_length(p_requests);
     v_has_limits constant boolean := exists (select from devart_private.rate_limits);
+    v_limits_calls constant boolean :=
+        exists (select from devart.projects p where p.task_call_limit is not null);
     v_verdicts jsonb[] := array_fill(null::jsonb, array[v_count]);
     v_request record;
     v_caller record;
@@ -107,7 +112,8 @@ begin
         from rows from (jsonb_to_recordset(p_requests) as (
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
-            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb
+            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
+            ticket uuid, objects jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -143,7 +149,9 @@ begin
         v_call.attempt := v_caller.attempt;
         v_call.retry_count := v_caller.retry_count;
         v_call.task_id := v_request.task_id;
-        v_call.tags := nullif(v_request.tags, '{}');
+        v_call.tags := devart_private.with_customer(v_request.tags, v_caller.customer);
+        v_call.customer := v_call.tags ->> 'devart:customer';
+        v_call.ticket := v_request.ticket;
         v_call.route := v_request.route;
         v_call.streamed := v_request.streamed;
         v_call.request_digest := v_request.digest;
@@ -155,6 +163,17 @@ begin
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;
             continue when v_plan.verdict is not null;
+        end if;
+
+        continue when v_request.objects <> '[]'
+            and devart_private.has_foreign_object(v_call, v_request.objects);
+        -- The calls of this batch are not counted yet.
+        continue when v_limits_calls and v_call.task_id is not null
+            and devart_private.calls_left(v_call) <= cardinality(v_plans);
+        if v_call.customer is not null then
+            continue when devart_private.customer_refusal(
+                v_request.tags, v_caller.customer, v_call.key_id, v_call.user_id) is not null;
+            perform devart_private.customer_budget(v_call.project_id, v_call.customer);
         end if;
 
         if not v_is_route_fixed then
@@ -199,6 +218,9 @@ begin
             v_plan.limit_ids := devart_private.limits_of_call(v_call);
             v_plan.asked_output := case when v_request.most_output is null then 0
                 else v_plan.held_output::bigint * v_plan.choices end;
+            v_plan.likely_output := case when v_request.most_output is not null then 0
+                else devart_private.likely_output(v_plan.limit_ids, v_model.id, v_plan.held_output)
+                    * v_plan.choices end;
             v_plan.sent_output := devart_private.output_at_deployment(
                 v_call, v_plan.held_output::bigint * v_plan.choices, v_plan.asked_output);
         end if;

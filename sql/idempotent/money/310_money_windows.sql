@@ -176,7 +176,8 @@ set search_path = pg_catalog, pg_temp as $$
                           where a.id = p_agent_id and a.project_id = p.id))
             else jsonb_strip_nulls(jsonb_build_object('budget_id', p_limit.id, 'name', coalesce(
                 (select n.name from devart.projects n where n.id = p_limit.scope_id),
-                (select k.name from devart.gateway_keys k where k.id = p_limit.scope_id))))
+                (select k.name from devart.gateway_keys k where k.id = p_limit.scope_id),
+                (select b.customer from devart.budgets b where b.id = p_limit.id))))
         end,
         p.id)
     from devart_private.project_of_limit(p_limit.id) p (id)

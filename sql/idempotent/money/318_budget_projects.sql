@@ -11,6 +11,16 @@ begin
 end
 $$;
 
+-- The scope_id of a customer's budget.
+create or replace function devart_private.customer_scope_id(p_project_id uuid, p_customer text)
+returns uuid language plpgsql stable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return left(encode(
+        sha256(uuid_send(p_project_id) || convert_to(p_customer, 'UTF8')), 'hex'), 32)::uuid;
+end
+$$;
+
 -- A budget belongs to the project of what it limits. Only in the project "default" can it precede
 -- that, since elsewhere an unknown id must fail like another project's. Errors: P0002, 42501.
 create or replace function devart_private.budgets_find_project()
@@ -19,7 +29,16 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_project_id uuid;
 begin
-    if new.scope = 'user' then
+    if (new.scope = 'customer') <> (new.customer is not null) then
+        perform devart_private.refuse_argument(
+            'customer', 'must be given for the scope customer, and for no other');
+    elsif new.scope = 'customer' then
+        perform devart_private.check_length('customer', new.customer, 200);
+        new.scope_id := devart_private.customer_scope_id(new.project_id, new.customer);
+        return new;
+    elsif new.with_task then
+        return new;
+    elsif new.scope = 'user' then
         new.user_id := coalesce(new.user_id, new.scope_id);
         new.scope_id := devart_private.member_scope_id(new.project_id, new.user_id);
         return new;
@@ -87,14 +106,18 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     new.from_default := exists (
         select from devart.projects p
-        where p.id = new.project_id and p.member_budget_usd = new.budget_usd - new.raised_usd
-          and p.member_budget_period = new.period);
+        where p.id = new.project_id and case new.scope
+            when 'customer' then p.customer_budget_usd = new.budget_usd - new.raised_usd
+                and p.customer_budget_period = new.period
+            else p.member_budget_usd = new.budget_usd - new.raised_usd
+                and p.member_budget_period = new.period end);
     return new;
 end
 $$;
 create or replace trigger budgets_leave_default before update of budget_usd, period
     on devart.budgets
-    for each row when (old.from_default) execute function devart_private.budgets_leave_default();
+    for each row when (old.from_default and not old.with_task)
+    execute function devart_private.budgets_leave_default();
 
 -- Sets the budget of each member of the current project who has none of their own. Null removes
 -- it. Errors: 22023, 42501.
@@ -147,7 +170,7 @@ begin
                 when 'key' then (select k.name from devart.gateway_keys k where k.id = b.scope_id)
                 when 'agent' then (select a.name from devart.agents a where a.id = b.scope_id)
                 when 'user' then (select u.email from auth.users u where u.id = b.user_id)
-            end, b.user_id::text, b.scope_id::text)) end
+            end, b.customer, b.user_id::text, b.scope_id::text)) end
         from devart.budgets b where b.id = p_id);
 end
 $$;

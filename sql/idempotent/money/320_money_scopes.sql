@@ -110,6 +110,7 @@ $$;
 -- The budgets of a task, its run and its creator, and of all tasks that it descends from, so that
 -- nobody escapes a limit by creating children. An agent that names no task works on those that it
 -- has in hand: the budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+-- The task's customer counts too. For a gateway key, p_task_id is the scope_id of a customer.
 create or replace function devart_private.budgets_of_tasks(
     p_project_id uuid, p_agent_id uuid, p_task_id uuid
 )
@@ -124,13 +125,17 @@ begin
         if not found then
             return '{}';
         end if;
+    elsif exists (select from devart.gateway_keys k where k.id = p_agent_id) then
+        return array(
+            select b.id from devart.budgets b
+            where b.scope = 'customer' and b.scope_id = p_task_id);
     end if;
     return (
-        with recursive work (id, workflow_run_id, created_by) as (
-            select t.id, t.workflow_run_id, t.created_by from devart.tasks t
+        with recursive work (id, workflow_run_id, created_by, customer) as (
+            select t.id, t.workflow_run_id, t.created_by, t.customer from devart.tasks t
             where t.id = p_task_id
             union all
-            select t.id, t.workflow_run_id, t.created_by from devart.tasks t
+            select t.id, t.workflow_run_id, t.created_by, t.customer from devart.tasks t
             where p_task_id is null and t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'
         ),
         line (continues_at, task_ids, run_ids, creator_ids) as (
@@ -145,6 +150,8 @@ begin
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
             union select 'user', w.created_by from work w
+            union select 'customer', devart_private.customer_scope_id(p_project_id, w.customer)
+                from work w
             union select 'task', u from line l, unnest(l.task_ids) u
             union select 'run', u from line l, unnest(l.run_ids) u
             union select 'user', u from line l, unnest(l.creator_ids) u
@@ -177,7 +184,7 @@ returns setof uuid language sql stable as $$
     select unnest(devart_private.budgets_of_tasks(p_project_id, p_payer_id, p_task_id))
     where coalesce(p_payer_id, p_task_id) is not null and exists (
         select from devart.budgets b
-        where b.project_id = p_project_id and b.scope = any ('{task,run,user}'))
+        where b.project_id = p_project_id and b.scope = any ('{task,run,user,customer}'))
 $$;
 
 -- applicable_budgets in id order. p_agent_id can also be a gateway key's id.

@@ -81,6 +81,13 @@ declare
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
+    -- A guess must not stop other projects (347_excess_reports.sql).
+    update devart.holds h set most_usd = h.amount_usd + nullif(greatest(r.usd, 0), 0)
+    from (
+        select o.id, devart_private.room_to_report(o.project_id) + o.most_usd - o.amount_usd
+            - sum(o.most_usd - o.amount_usd) over (partition by o.project_id order by o.id) as usd
+        from devart.holds o where o.id = any (p_ids) and o.most_usd > o.amount_usd) r
+    where h.id = r.id and h.most_usd > h.amount_usd + r.usd;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
         kind, delegated_from, reason, project_id, key_id, user_id, tags

@@ -113,6 +113,9 @@ begin
     perform devart_private.end_budget_wait(old.id);
     perform devart_private.end_holds_of_task(old.id);
     perform devart_private.void_grants_at_commit(old.id);
+    delete from devart.budgets b where b.id = (
+        select o.id from devart.budgets o
+        where o.scope = 'task' and o.scope_id = old.id and o.with_task for update skip locked);
     -- Unless the lines of others go on there.
     delete from devart_private.task_lines l
     where l.task_id = old.id

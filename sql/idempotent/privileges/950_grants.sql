@@ -84,7 +84,8 @@ grant insert (name, description, status, budget_usd, period, time_zone, substitu
 grant update (name, description, status, budget_usd, period, time_zone, substitute_service_id,
               alert_thresholds, hard_limit, estimate_floor_usd)
     on devart.service_registry to authenticated;
-grant insert (scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
+grant insert (scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds,
+              customer)
     on devart.budgets to authenticated;
 grant update (budget_usd, period, time_zone, hard_limit, alert_thresholds)
     on devart.budgets to authenticated;
@@ -405,7 +406,8 @@ grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
 grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
-grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
+grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service,
+    devart.update_budget_defaults
     to authenticated;
 grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
 
@@ -427,6 +429,7 @@ grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
     devart_private.record_refused_call, devart_private.note_client_left,
+    devart_private.release_unsent_calls,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),

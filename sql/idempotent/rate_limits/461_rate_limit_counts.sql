@@ -49,6 +49,16 @@ begin
         where w.requests + p_calls > p_limit.requests_per_minute
            or w.tokens + p_tokens > p_limit.tokens_per_minute
         order by w.counted_until desc limit 1;
+        if v_measure = 'tokens_per_minute' then
+            -- If only guessed output is in the way, there may be room as soon as those calls end.
+            select case when sum(u.tokens) + p_tokens <= p_limit.tokens_per_minute + (
+                    select sum(c.likely_output) from devart_private.rate_limit_calls c
+                    where c.limit_id = p_limit.id and c.counted_until > v_now)
+                then v_now + interval '1 second' else v_until end
+            into v_until
+            from devart_private.rate_limit_usage u
+            where u.limit_id = p_limit.id and u.counted_until > v_now;
+        end if;
     end if;
     if v_measure is null then
         if p_limit.calls_in_flight is null
@@ -126,9 +136,12 @@ $$;
 
 -- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
 -- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
--- that a deployment counts even if the reply is shorter.
+-- that a deployment counts even if the reply is shorter. p_likely_output: tokens that a caller's
+-- limits count in addition while the call runs, but need no room for.
+drop function if exists devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint);
 create or replace function devart_private.count_limited_call(
-    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint
+    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint,
+    p_likely_output bigint default 0
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -146,13 +159,17 @@ begin
         return v_refusal;
     end if;
     for v_limit in
-        select l.id, case l.scope when 'deployment' then p_sent_tokens else p_tokens end as tokens,
+        select l.id,
+            case l.scope when 'deployment' then p_sent_tokens else p_tokens + p_likely_output end
+                as tokens,
+            case l.scope when 'deployment' then 0 else p_likely_output end as likely_output,
             case l.scope when 'deployment' then p_least_output else 0 end as least_output
         from devart_private.rate_limits l where l.id = any (v_locked)
     loop
         v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
         insert into devart_private.rate_limit_calls
-        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output);
+        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output,
+            v_limit.likely_output);
     end loop;
     return null;
 end

@@ -31,6 +31,27 @@ begin
 end
 $$;
 
+-- The output that token limits count for a running call without a cap: the model's recent average,
+-- from 1,024 tokens to p_most.
+create or replace function devart_private.likely_output(
+    p_limit_ids uuid[], p_model_id uuid, p_most int
+)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart_private.rate_limits l
+    where l.id = any (p_limit_ids) and l.scope <> 'deployment' and l.tokens_per_minute is not null;
+    if not found then
+        return 0;
+    end if;
+    return (
+        select least(greatest(avg((r.usage -> 'output_token')::numeric), 1024), p_most)
+        from (
+            select c.usage from devart.model_calls c
+            where c.service_id = p_model_id order by c.id desc limit 100) r);
+end
+$$;
+
 -- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
 -- otherwise the client's.
 create or replace function devart_private.output_at_deployment(
@@ -83,7 +104,10 @@ begin
         -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
         v_refusal := devart_private.count_limited_call(
             v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
-            case p_call.route when 'messages' then 0 else v_output end);
+            case p_call.route when 'messages' then 0 else v_output end,
+            case when p_asked_output is null
+                then devart_private.likely_output(v_ids, p_model.id, p_most) * p_choices
+                else 0 end);
         if v_refusal is not null then
             raise sqlstate 'DV429';
         end if;

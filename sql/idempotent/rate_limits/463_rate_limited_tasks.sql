@@ -32,7 +32,8 @@ end
 $$;
 
 -- For report_task_failure (pg_devart/src/tasks/fail.rs). If a request of the current attempt is
--- still refused, schedules the task for when there is room and returns it.
+-- still refused, schedules the task for when there is room and returns it. After 20 such attempts
+-- a failure is an ordinary one, so the task uses its retries and then appears in the inbox.
 create or replace function devart_private.requeue_rate_limited(p_task_id uuid)
 returns setof devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -45,6 +46,11 @@ begin
       and r.attempt = (select t.attempt from devart.tasks t where t.id = p_task_id)
     order by r.retry_at desc limit 1;
     if not found then
+        return;
+    elsif (
+        select count(distinct r.attempt) > 20 from devart_private.rate_limited_requests r
+        where r.task_id = p_task_id and devart_private.is_same_life(p_task_id, r.refused_at)
+    ) then
         return;
     end if;
     -- A direct change to SCHEDULED would be recorded as a failed attempt.

@@ -2,17 +2,22 @@
 -- does not take are decided one by one.
 
 -- What each call counts against each of its limits, as in count_limited_call.
-create or replace function devart_private.planned_usage(p_plans devart_private.planned_call[])
-returns table (limit_id uuid, call_id uuid, tokens bigint, least_output bigint)
+drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
+create function devart_private.planned_usage(p_plans devart_private.planned_call[])
+returns table (
+    limit_id uuid, call_id uuid, tokens bigint, least_output bigint, likely_output bigint
+)
 language plpgsql immutable rows 10
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
     select l.id, (p.call).id,
         p.input_tokens
-            + case l.id when (p.call).deployment_id then p.sent_output else p.asked_output end,
+            + case l.id when (p.call).deployment_id then p.sent_output
+                else p.asked_output + p.likely_output end,
         case when l.id = (p.call).deployment_id and (p.call).route <> 'messages'
-            then p.sent_output else 0 end
+            then p.sent_output else 0 end,
+        case l.id when (p.call).deployment_id then 0 else p.likely_output end
     from unnest(p_plans) p, unnest(p.limit_ids) as l (id);
 end
 $$;
@@ -65,7 +70,7 @@ begin
         from usage u group by u.limit_id
     )
     insert into devart_private.rate_limit_calls
-    select u.limit_id, u.call_id, c.until, u.tokens, u.least_output
+    select u.limit_id, u.call_id, c.until, u.tokens, u.least_output, u.likely_output
     from usage u join counted c using (limit_id);
     perform devart_private.forget_rate_limited(
         (p.call).task_id, (p.call).attempt, (p.call).request_digest)

@@ -36,6 +36,31 @@ begin
 end
 $$;
 
+-- Records a refusal, bounded so that a client in a loop cannot fill the disk: without large
+-- arguments, and only the latest 1,000 of a task, agent or key.
+create or replace function devart_private.refuse_server_call(
+    p_call devart.tool_calls, p_reason text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if octet_length(p_call.arguments) > 8192 then
+        p_call.arguments := null;
+    end if;
+    delete from devart.tool_calls c where c.id = any (array(
+        select l.id from devart.tool_calls l
+        where l.id = any (array(
+            select o.id from devart.tool_calls o
+            where o.outcome = 'refused' and coalesce(o.task_id, o.agent_id, o.key_id)
+                = coalesce(p_call.task_id, p_call.agent_id, p_call.key_id)
+            order by o.id desc offset 999 limit 10))
+        for update skip locked));
+    return devart_private.record_tool_call(
+        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
+        format('The tool %s did not run: %s', p_call.tool, p_reason));
+end
+$$;
+
 -- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
 drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
 create or replace function devart_private.pay_for_tool_call(
@@ -56,9 +81,8 @@ begin
         if p_may_wait and devart_private.is_brief_refusal(v_hold) then
             return '{"verdict": "wait_for_limit"}';
         end if;
-        return devart_private.record_tool_call(p_call, 'refused', 'refused', format(
-            'The tool %s did not run: %s. Retry in %s s.', p_call.tool, v_hold ->> 'reason',
-            v_hold ->> 'retry_after'));
+        return devart_private.refuse_server_call(
+            p_call, format('%s. Retry in %s s.', v_hold ->> 'reason', v_hold ->> 'retry_after'));
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
@@ -71,9 +95,7 @@ begin
         where w.task_id = p_call.task_id and s.id = p_service_id
           and s.substitute_service_id is not null;
     end if;
-    return devart_private.record_tool_call(
-        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
-        format('The tool %s did not run: %s', p_call.tool, v_hold ->> 'reason'));
+    return devart_private.refuse_server_call(p_call, v_hold ->> 'reason');
 end
 $$;
 
@@ -113,7 +135,7 @@ begin
     v_call.project_id := v_caller.project_id;
     v_call.key_id := v_caller.key_id;
     v_call.user_id := v_caller.user_id;
-    v_call.tags := nullif(p_state -> 'tags', '{}');
+    v_call.tags := devart_private.with_customer(p_state -> 'tags', v_caller.customer);
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -133,6 +155,8 @@ begin
     v_problem := coalesce(
         devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
         v_caller.refusal || '.', v_problem,
+        devart_private.customer_refusal(
+            p_state -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id) || '.',
         devart_private.key_tool_refusal(
             v_caller.tools, v_caller.role, p_server || '/' || p_tool, v_tool.effect));
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
@@ -143,8 +167,7 @@ begin
         end if;
     end if;
     if v_problem is not null then
-        return devart_private.record_tool_call(v_call, 'refused', 'refused',
-            format('The tool %s did not run: %s', v_call.tool, v_problem));
+        return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
     if p_task_id is not null then

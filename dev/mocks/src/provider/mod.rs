@@ -170,6 +170,15 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     let format = match path.as_str() {
         "/v1/chat/completions" => Format::Chat,
         "/v1/responses" => Format::Responses,
+        "/v1/responses/compact" => {
+            count(&log, 1, input_tokens, 10);
+            let item = json!({"type": "compaction", "id": "cmp_mock", "encrypted_content": "mock"});
+            let usage = json!({"input_tokens": input_tokens, "output_tokens": 10});
+            return Json(
+                json!({"object": "response.compaction", "output": [item], "usage": usage}),
+            )
+            .into_response();
+        }
         "/v1/messages" => Format::Messages,
         "/v1/embeddings" => {
             count(&log, 1, input_tokens, 0);

@@ -42,6 +42,8 @@ fn problem(path: &str, request: &Value, input_tokens: u64) -> Option<(u16, Strin
     }
     let message = if path == "/v1/messages" && !has("max_tokens") {
         "max_tokens: Field required"
+    } else if path == "/v1/responses/compact" && cap > 0 {
+        "Unknown parameter: 'max_output_tokens'."
     } else if has("stream_options") && request["stream"] != true {
         "The 'stream_options' parameter is only allowed when 'stream' is enabled."
     } else if is("gpt-5") && has("max_tokens") {

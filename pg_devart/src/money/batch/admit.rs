@@ -90,7 +90,7 @@ fn find_budgets(session: &Session, calls: &mut Vec<Call>) {
     let arguments = [
         ids(|payer| Some(payer.project_id)).into(),
         ids(Payer::id).into(),
-        ids(|payer| payer.task_id).into(),
+        ids(Payer::subject_id).into(),
     ];
     let rows = PAYERS.with(|statement| statement.rows(session, &arguments));
     let found: BTreeMap<[Option<Uuid>; 2], [Vec<Uuid>; 2]> = rows
@@ -98,7 +98,7 @@ fn find_budgets(session: &Session, calls: &mut Vec<Call>) {
         .map(|row| ([row.get(1), row.get(2)], [row.required(3), row.required(4)]))
         .collect();
     calls.retain_mut(|call| {
-        let [budget_ids, held_on] = &found[&[call.payer.id(), call.payer.task_id]];
+        let [budget_ids, held_on] = &found[&[call.payer.id(), call.payer.subject_id()]];
         call.payer.require_known_budgets();
         call.budget_ids.clone_from(budget_ids);
         call.budget_ids.sort_unstable();
@@ -176,15 +176,18 @@ mod devart_private {
                     most: Some(cap),
                     choices: u32::try_from(*choices.get(at)?).ok()?,
                 };
+                // A key has no task. Its element of `task_ids` is its customer.
+                let (key_id, subject_id) = (*key_ids.get(at)?, *task_ids.get(at)?);
                 Some(Call {
                     place: i32::try_from(at + 1).ok()?,
                     service_id,
                     payer: Payer {
                         agent_id: *agent_ids.get(at)?,
-                        task_id: *task_ids.get(at)?,
+                        task_id: subject_id.filter(|_| key_id.is_none()),
                         attempt: None,
                         project_id: *project_ids.get(at)?,
-                        key_id: *key_ids.get(at)?,
+                        key_id,
+                        customer_id: key_id.and(subject_id),
                     },
                     cost: Cost::of_usage(demand.usage(&prices, cap)),
                     prices,

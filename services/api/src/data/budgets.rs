@@ -6,14 +6,15 @@ use uuid::Uuid;
 
 use super::page::{Limit, Listed, Page, page};
 use crate::model::budget::{
-    Budget, BudgetChanges, BudgetFilter, BudgetScope, MemberBudget, NewBudget,
+    Budget, BudgetChanges, BudgetDefaultChanges, BudgetDefaults, BudgetFilter, BudgetScope,
+    MemberBudget, NewBudget,
 };
 use crate::model::service::BudgetPeriod;
 
 macro_rules! budget_columns {
     () => {
         "id, scope::text as scope, coalesce(user_id, scope_id) as scope_id,
-         devart.name_of_budget(scope, coalesce(user_id, scope_id)) as name,
+         coalesce(customer, devart.name_of_budget(scope, coalesce(user_id, scope_id))) as name,
          (select p.name from devart.projects p where p.id = project_id and scope <> 'total')
              as project,
          from_default, budget_usd, period::text as period, time_zone,
@@ -24,8 +25,8 @@ macro_rules! budget_columns {
 
 const CREATE: &str = concat!(
     "insert into devart.budgets (
-        scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
-     values ($1::text::devart.budget_scope, $2, $3, $4::text::devart.budget_period, $5, $6, $7)
+        scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds, customer)
+     values ($1::text::devart.budget_scope, $2, $3, $4::text::devart.budget_period, $5, $6, $7, $8)
      returning ",
     budget_columns!()
 );
@@ -55,6 +56,11 @@ pub async fn list(
         budget_columns!(),
         " from devart.budgets where true"
     ));
+    if let Some(customer) = &filter.customer {
+        query.push(" and customer = ").push_bind(customer);
+    } else if filter.scope.is_none() && filter.scope_id.is_none() {
+        query.push(" and not with_task and not (from_default and customer is not null)");
+    }
     if filter.all_projects == Some(true) || filter.scope == Some(BudgetScope::Project) {
         if let Some(scope) = filter.scope {
             query.push(" and scope::text = ").push_bind(scope.as_str());
@@ -64,7 +70,7 @@ pub async fn list(
                 .push(" and coalesce(user_id, scope_id) = ")
                 .push_bind(id);
         }
-    } else if filter.scope.is_some() || filter.scope_id.is_some() {
+    } else if filter.customer.is_none() && (filter.scope.is_some() || filter.scope_id.is_some()) {
         // A policy keeps the filter from its index (sql/idempotent/money/365_budget_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_budgets(scope => ")
@@ -92,6 +98,7 @@ pub async fn create(db: &mut PgConnection, budget: &NewBudget) -> sqlx::Result<B
         .bind(&budget.time_zone)
         .bind(budget.hard_limit)
         .bind(&budget.alert_thresholds)
+        .bind(&budget.customer)
         .fetch_one(db)
         .await
 }
@@ -141,4 +148,26 @@ pub async fn set_member_default(
     .bind(budget.period.unwrap_or(BudgetPeriod::Month).as_str())
     .fetch_one(db)
     .await
+}
+
+/// The current project's limits for each customer and task.
+pub async fn defaults(db: &mut PgConnection) -> sqlx::Result<BudgetDefaults> {
+    sqlx::query_as(
+        "select customer_budget_usd, customer_budget_period::text, task_budget_usd, task_call_limit
+         from devart.projects where id = (select devart.current_project())",
+    )
+    .fetch_one(db)
+    .await
+}
+
+/// Changes those limits.
+pub async fn update_defaults(
+    db: &mut PgConnection,
+    changes: &BudgetDefaultChanges,
+) -> sqlx::Result<BudgetDefaults> {
+    sqlx::query("select from devart.update_budget_defaults($1)")
+        .bind(Json(changes))
+        .execute(&mut *db)
+        .await?;
+    defaults(db).await
 }

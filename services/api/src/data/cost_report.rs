@@ -9,7 +9,9 @@ use crate::model::cost_report::{ReportFilter, ReportRow};
 const REPORT: &str = "
     select * from (
         select r.ordinality as place, r.project, r.user_id, r.email, r.key_id, r.key, r.model,
-               r.month, r.day::text as day, r.tag, r.calls, r.spent_usd
+               r.month, r.day::text as day, r.calls, r.spent_usd,
+               case when 'customer' = any ($1) then r.tag end as customer,
+               case when 'customer' <> all ($1) then r.tag end as tag
         from devart.cost_report(
             $1, greatest($2, $4), least($3, ($4 + interval '1 month')::date - 1), $5
         ) with ordinality r

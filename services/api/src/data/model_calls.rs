@@ -13,7 +13,8 @@ macro_rules! call_columns {
          route, model_asked, model_used, service_id, streamed, outcome::text as outcome, replayed,
          replay_of, usage, reasoning_tokens, cost_usd, estimated, partly_priced, output_cap,
          cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
-         (select k.name from devart.gateway_keys k where k.id = c.key_id) as key, tags,
+         (select k.name from devart.gateway_keys k where k.id = c.key_id) as key,
+         nullif(tags - 'devart:customer', '{}') as tags, customer,
          deployment_id, provider, request_changes, number"
     };
 }
@@ -72,6 +73,9 @@ pub async fn list(
         if let Some(at) = at {
             query.push(condition).push_bind(at);
         }
+    }
+    if let Some(customer) = &filter.customer {
+        query.push(" and customer = ").push_bind(customer);
     }
     if let Some(outcome) = filter.outcome {
         query.push(" and outcome::text = ").push_bind(outcome);

@@ -6,7 +6,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::Validate;
-use super::scalar::{Timestamp, Usd};
+use super::scalar::{Timestamp, Usd, present};
 use super::service::{BudgetPeriod, default_thresholds, utc, yes};
 use crate::error::{ApiError, ApiResult};
 
@@ -30,21 +30,23 @@ pub enum BudgetScope {
     Project,
     /// What a gateway key spends.
     Key,
+    /// What a customer's tasks and calls spend.
+    Customer,
 }
 
-/// A limit on an agent, a task, a workflow run, a user, a key, a project, or all spending.
+/// A limit on an agent, a task, a workflow run, a user, a key, a customer, a project, or all spending.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Budget {
     pub id: Uuid,
     pub scope: BudgetScope,
     /// The id of what it limits; the nil UUID for the total.
     pub scope_id: Uuid,
-    /// The name of the agent, key or project, the run's workflow, the task's title or the user's
-    /// email address. Null if it was deleted or is not visible to you.
+    /// The name of the agent, key, customer or project, the run's workflow, the task's title or the
+    /// user's email address. Null if it was deleted or is not visible to you.
     pub name: Option<String>,
     /// The name of its project; null for the total.
     pub project: Option<String>,
-    /// Whether it follows the project's default budget per member.
+    /// Whether it follows the project's default for members, customers or tasks.
     pub from_default: bool,
     pub budget_usd: Usd,
     pub period: BudgetPeriod,
@@ -88,8 +90,10 @@ pub struct RemainingBudgets {
 #[serde(deny_unknown_fields)]
 pub struct NewBudget {
     pub scope: BudgetScope,
-    /// Required, except for the scope `total`, and for `project`, which defaults to the current one.
+    /// Required, except for `total`, `customer`, and `project`, which defaults to the current one.
     pub scope_id: Option<Uuid>,
+    /// The application's id of the customer, for the scope `customer`.
+    pub customer: Option<String>,
     #[schema(minimum = 0)]
     pub budget_usd: Usd,
     #[serde(default)]
@@ -131,6 +135,8 @@ pub struct BudgetFilter {
     #[param(inline)]
     pub scope: Option<BudgetScope>,
     pub scope_id: Option<Uuid>,
+    /// Only the budget of this customer.
+    pub customer: Option<String>,
     /// All projects whose budgets you may read. The scope `project` implies it.
     pub all_projects: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
@@ -150,6 +156,7 @@ impl BudgetScope {
             Self::Total => "total",
             Self::Project => "project",
             Self::Key => "key",
+            Self::Customer => "customer",
         }
     }
 }
@@ -157,8 +164,10 @@ impl BudgetScope {
 impl Validate for NewBudget {
     fn validate(&self) -> ApiResult<()> {
         match self.scope_id.is_some()
-            || matches!(self.scope, BudgetScope::Total | BudgetScope::Project)
-        {
+            || matches!(
+                self.scope,
+                BudgetScope::Total | BudgetScope::Project | BudgetScope::Customer
+            ) {
             true => Ok(()),
             false => Err(ApiError::invalid("scope_id", "scope_id must be given")),
         }
@@ -179,3 +188,46 @@ pub struct MemberBudget {
 }
 
 impl Validate for MemberBudget {}
+
+/// A project's limits for each customer and each task. Null is no limit.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct BudgetDefaults {
+    /// For each customer who has no budget of their own.
+    pub customer_budget_usd: Option<Usd>,
+    pub customer_budget_period: BudgetPeriod,
+    /// For each new top-level task, and the most that a creator below admin can give.
+    pub task_budget_usd: Option<Usd>,
+    /// The paid model calls after which a task waits for approval.
+    pub task_call_limit: Option<i32>,
+}
+
+/// Changes to a project's limits. Omitted fields are unchanged, and null removes a limit.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BudgetDefaultChanges {
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<Usd>, minimum = 0)]
+    pub customer_budget_usd: Option<Option<Usd>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub customer_budget_period: Option<BudgetPeriod>,
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<Usd>, minimum = 0)]
+    pub task_budget_usd: Option<Option<Usd>>,
+    #[serde(
+        default,
+        deserialize_with = "present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<i32>, minimum = 1, maximum = 1000000)]
+    pub task_call_limit: Option<Option<i32>>,
+}
+
+impl Validate for BudgetDefaultChanges {}

@@ -16,8 +16,8 @@ use super::scalar::Usd;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ReportFilter {
-    /// Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
-    /// commas. Defaults to `project`.
+    /// Any of `project`, `user`, `key`, `model`, `month` and `day`, and either `customer` or one
+    /// `tag:NAME`, separated by commas. Defaults to `project`.
     #[param(example = "project,model")]
     pub by: Option<String>,
     /// Only this month, in UTC.
@@ -74,7 +74,7 @@ impl ReportFilter {
 }
 
 /// A row of a cost report. A field is null if the report is not grouped by it, or if the spending
-/// had no user, key or tag.
+/// had no user, key, customer or tag.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ReportRow {
     #[serde(skip)]
@@ -94,6 +94,7 @@ pub struct ReportRow {
     pub day: Option<String>,
     /// The value of the tag that the report is grouped by.
     pub tag: Option<String>,
+    pub customer: Option<String>,
     /// How many calls were settled.
     pub calls: i64,
     pub spent_usd: Usd,

@@ -49,7 +49,9 @@ pub struct ModelCall {
     /// From the header `x-devart-tags`.
     #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
     pub tags: Option<Value>,
-    /// `chat`, `responses`, `messages` or `embeddings`.
+    /// The task's customer, or the header `x-devart-customer`.
+    pub customer: Option<String>,
+    /// `chat`, `responses`, `compact`, `messages` or `embeddings`.
     pub route: String,
     pub model_asked: String,
     pub model_used: String,
@@ -115,6 +117,7 @@ pub struct ModelCallDetail {
 pub struct ModelCallFilter {
     pub task_id: Option<Uuid>,
     pub agent_id: Option<Uuid>,
+    pub customer: Option<String>,
     /// The id of a gateway key.
     pub key_id: Option<Uuid>,
     /// The id or name of the model that was used.

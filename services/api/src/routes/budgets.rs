@@ -13,7 +13,10 @@ use crate::http::change::Change;
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
 use crate::intake::body::NoBody;
-use crate::model::budget::{Budget, BudgetChanges, BudgetFilter, MemberBudget, NewBudget};
+use crate::model::budget::{
+    Budget, BudgetChanges, BudgetDefaultChanges, BudgetDefaults, BudgetFilter, MemberBudget,
+    NewBudget,
+};
 use crate::openapi::Problems;
 use crate::state::AppState;
 
@@ -22,11 +25,13 @@ pub fn router() -> OpenApiRouter<AppState> {
         .routes(routes!(list, create))
         .routes(routes!(update, delete))
         .routes(routes!(member_default, set_member_default))
+        .routes(routes!(defaults, update_defaults))
 }
 
 /// List budgets
 ///
-/// Newest first.
+/// Newest first. The budgets that were created with a task, and those of customers who follow the
+/// default, are listed only with a filter.
 #[utoipa::path(
     get, path = "/api/budgets", tag = "services", params(BudgetFilter),
     responses((status = 200, body = Page<Budget>), Problems),
@@ -42,9 +47,9 @@ async fn list(
 
 /// Create a budget
 ///
-/// Admins only. Limits what an agent, a task, a workflow run, a user or a key may spend. Admins
-/// of the installation can also limit a project, or the total. A user's budget does not cover the
-/// agents that the user registered.
+/// Admins only. Limits what an agent, a task, a workflow run, a user, a key or a customer may spend.
+/// Admins of the installation can also limit a project, or the total. A user's budget does not
+/// cover the agents that the user registered.
 #[utoipa::path(
     post, path = "/api/budgets", tag = "services", request_body = NewBudget,
     responses((status = 201, body = Budget), Problems),
@@ -106,5 +111,28 @@ async fn member_default(session: Session) -> ApiResult<Json<MemberBudget>> {
 async fn set_member_default(change: Change<MemberBudget>) -> ApiResult<Response> {
     change
         .run(async |db, budget| Reply::ok(&data::budgets::set_member_default(db, &budget).await?))
+        .await
+}
+
+/// Get the limits for each customer and task
+#[utoipa::path(
+    get, path = "/api/budgets/defaults", tag = "services",
+    responses((status = 200, body = BudgetDefaults), Problems),
+)]
+async fn defaults(session: Session) -> ApiResult<Json<BudgetDefaults>> {
+    let mut db = session.begin().await?;
+    Ok(Json(data::budgets::defaults(&mut db).await?))
+}
+
+/// Change the limits for each customer and task
+///
+/// Admins only. Omitted fields are unchanged, and null removes a limit.
+#[utoipa::path(
+    put, path = "/api/budgets/defaults", tag = "services", request_body = BudgetDefaultChanges,
+    responses((status = 200, body = BudgetDefaults), Problems),
+)]
+async fn update_defaults(change: Change<BudgetDefaultChanges>) -> ApiResult<Response> {
+    change
+        .run(async |db, changes| Reply::ok(&data::budgets::update_defaults(db, &changes).await?))
         .await
 }

@@ -49,7 +49,9 @@ impl<'a> Edits<'a> {
         provider: &'a Provider,
     ) -> Self {
         let (upstream, is_chat) = (&admission.upstream, request.route == Endpoint::Chat);
-        let mut cap = admission.output_cap;
+        let mut cap = admission
+            .output_cap
+            .filter(|_| request.route != Endpoint::Compact);
         let mut cap_names = request.route.cap_members().to_vec();
         if is_chat {
             cap_names.retain(|name| request.has(name));

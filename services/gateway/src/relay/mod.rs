@@ -1,5 +1,6 @@
 //! Sending an admitted call to its provider, and turning what comes back into an outcome.
 
+mod account;
 mod edits;
 mod stream;
 
@@ -63,9 +64,16 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
     let provider = provider.expect("the database admits only the providers that it was told");
     let unwanted = call.caller.task_id.map(|_| held.flight.unwanted.clone());
     let (call_id, model) = (held.admission.call_id, held.admission.model.clone());
+    let is_closed = async {
+        abandoned(client.closed(), unwanted.as_ref(), &gateway, call_id).await;
+        // Providers finish and bill a call that is not streamed, so its usage is awaited.
+        if !call.request.streamed {
+            std::future::pending::<()>().await;
+        }
+    };
     let received = tokio::select! {
         received = receive(call, &mut held, provider) => received,
-        () = abandoned(client.closed(), unwanted.as_ref(), &gateway, call_id) => {
+        () = is_closed => {
             let ending = held.billed(DISCONNECTED, &Value::Null, 0);
             held.finish(ending).await;
             return Relayed::Abandoned;
@@ -251,9 +259,12 @@ impl Whole {
         let failure = self.sanitized(held.request.route, provider);
         let retry_after = failure.retry_after();
         let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
+        let is_unusable = matches!(failure.status.as_u16(), 400 | 402 | 403 | 429)
+            && account::is_unusable(&failure.body);
         let ending = Ending {
             outcome: PROVIDER_ERROR,
-            status_code,
+            // Health, alerts and replay go by the recorded status.
+            status_code: if is_unusable { Some(402) } else { status_code },
             error: Some(error_message(&failure.body)),
             response: Some(failure.body.clone()),
             defer_seconds: is_limited
@@ -264,7 +275,8 @@ impl Whole {
         // An expired key or a wrong name concerns only this deployment.
         let can_move =
             held.admission.has_alternative && matches!(failure.status.as_u16(), 401..=404 | 408);
-        let try_fallback = is_limited || can_move || !failure.status.is_client_error();
+        let try_fallback =
+            is_limited || is_unusable || can_move || !failure.status.is_client_error();
         (ending, failure.into_response(), try_fallback)
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{LARGEST_RESPONSE, abandoned, error_message};
@@ -24,6 +25,9 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the head of a response is held back for the first event.
 const FIRST_EVENT_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// How long keep-alive comments are held back for it. They exist to keep clients from timing out.
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// A longer stream is replayed from its assembled response.
 const LARGEST_STORED: usize = 16 * 1024 * 1024;
 
@@ -40,22 +44,24 @@ pub(super) struct Opened {
 impl Opened {
     pub async fn peek(mut upstream: reqwest::Response, held: &mut Held) -> reqwest::Result<Self> {
         let (mut read, mut splitter) = (Vec::new(), Splitter::default());
-        let first = tokio::time::timeout(FIRST_EVENT_TIMEOUT, async {
-            while read.len() < LARGEST_STORED
-                && let Some(chunk) = upstream.chunk().await?
-            {
-                held.note_byte();
-                read.extend_from_slice(&chunk);
-                splitter.push(&chunk);
-                let mut data =
-                    std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it));
-                if let Some(data) = data.find(|it| !it.is_empty()) {
-                    return Ok(data);
-                }
+        let mut deadline = Instant::now() + FIRST_EVENT_TIMEOUT;
+        let first_data = loop {
+            let Ok(chunk) = tokio::time::timeout_at(deadline, upstream.chunk()).await else {
+                break None;
+            };
+            let Some(chunk) = chunk? else {
+                break Some(sse::data(&splitter.rest()));
+            };
+            held.note_byte();
+            deadline = deadline.min(Instant::now() + KEEP_ALIVE_TIMEOUT);
+            read.extend_from_slice(&chunk);
+            splitter.push(&chunk);
+            let mut data = std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it));
+            let data = data.find(|it| !it.is_empty());
+            if data.is_some() || read.len() >= LARGEST_STORED {
+                break data;
             }
-            reqwest::Result::Ok(sse::data(&splitter.rest()))
-        });
-        let first_data = first.await.ok().transpose()?;
+        };
         let is_empty = first_data.as_ref().is_some_and(String::is_empty);
         let first_data = first_data.unwrap_or_default();
         Ok(Self {

@@ -31,7 +31,12 @@ pub struct Begin {
 
 impl Begin {
     /// An element of `p_requests`.
-    pub fn request(call: &Call, identity: Option<&Identity>, conversation: &Conversation) -> Value {
+    pub fn request(
+        call: &Call,
+        ticket: Uuid,
+        identity: Option<&Identity>,
+        conversation: &Conversation,
+    ) -> Value {
         let (caller, request) = (&call.caller, &call.request);
         json!({
             "task_id": caller.task_id, "key_id": caller.key_id,
@@ -40,7 +45,8 @@ impl Begin {
             "digest": identity.map(|it| it.digest), "input_unit": request.input_unit,
             "input_tokens": request.held_input_tokens(), "least_output": request.least_output,
             "most_output": request.cap, "choices": request.choices, "tiers": request.tiers(),
-            "tags": call.tags, "conversation": conversation,
+            "tags": call.tags, "conversation": conversation, "ticket": ticket,
+            "objects": call.objects,
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         })
     }

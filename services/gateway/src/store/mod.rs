@@ -3,6 +3,7 @@
 mod batched;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use devart_kit::db::OneTrip;
 use rust_decimal::Decimal;
@@ -28,6 +29,7 @@ use crate::request::{Identity, ModelRequest};
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
 const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
+const RELEASE_UNSENT: &str = "select devart_private.release_unsent_calls($1, $2)";
 const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
 const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
 const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
@@ -135,10 +137,11 @@ impl Store {
     pub async fn begin_in_batch(
         &self,
         call: &Call,
+        ticket: Uuid,
         identity: Option<&Identity>,
         conversation: &Conversation,
     ) -> Result<Option<Verdict>, SharedError> {
-        let request = Begin::request(call, identity, conversation);
+        let request = Begin::request(call, ticket, identity, conversation);
         let answer = self.admissions.together(request).await?;
         Ok(answer.as_ref().map(Verdict::read).transpose()?)
     }
@@ -147,6 +150,7 @@ impl Store {
     pub async fn begin(
         &self,
         call: &Call,
+        ticket: Uuid,
         identity: Option<&Identity>,
         conversation: &Conversation,
         failed: &[Uuid],
@@ -155,7 +159,8 @@ impl Store {
         let (caller, request) = (&call.caller, &call.request);
         let options = json!({
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
-            "tags": call.tags, "conversation": conversation,
+            "tags": call.tags, "conversation": conversation, "ticket": ticket,
+            "objects": call.objects, "other_models": call.other_models,
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         });
         let answer: Value = sqlx::query_scalar(BEGIN)
@@ -208,6 +213,14 @@ impl Store {
             .bind(self.hold_seconds)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await
+    }
+
+    /// Releases the calls that were admitted with these tickets, at most `age` ago.
+    pub async fn release_unsent(&self, tickets: &[Uuid], age: Duration) -> sqlx::Result<()> {
+        let query = sqlx::query(RELEASE_UNSENT)
+            .bind(tickets)
+            .bind(age.as_secs_f64());
+        query.execute(OneTrip::Alone(&self.pool)).await.map(drop)
     }
 
     /// Records a refusal, if the key is valid. `request` is `None` if it could not be read.

@@ -86,7 +86,7 @@ impl Reply {
     pub fn new(route: Endpoint) -> Self {
         let assembler: Box<dyn Assembler> = match route {
             Endpoint::Chat | Endpoint::Embeddings => Box::<chat::Completion>::default(),
-            Endpoint::Responses => Box::<responses::Response>::default(),
+            Endpoint::Responses | Endpoint::Compact => Box::<responses::Response>::default(),
             Endpoint::Messages | Endpoint::CountTokens => Box::<messages::Message>::default(),
         };
         Self {
@@ -132,7 +132,7 @@ pub fn as_stream(route: Endpoint, response: &str, wants_usage: bool) -> String {
     let parsed: Object = serde_json::from_str(response).unwrap_or_default();
     match route {
         Endpoint::Chat | Endpoint::Embeddings => chat::as_stream(parsed, wants_usage),
-        Endpoint::Responses => responses::as_stream(parsed),
+        Endpoint::Responses | Endpoint::Compact => responses::as_stream(parsed),
         Endpoint::Messages | Endpoint::CountTokens => messages::as_stream(parsed, response),
     }
 }

@@ -1,7 +1,9 @@
-//! `devart budget`: spending limits of agents, tasks, runs, users, keys, projects and the
-//! installation.
+//! `devart budget`: spending limits of agents, tasks, runs, users, keys, customers, projects and
+//! the installation.
 
-use anyhow::{Context, Result, bail};
+mod defaults;
+
+use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -37,6 +39,9 @@ pub enum Budget {
         /// List all projects whose budgets you may read
         #[arg(long)]
         all_projects: bool,
+        /// List every budget of customers or of tasks, including those that follow a default
+        #[arg(long, value_parser = ["customer", "task"])]
+        scope: Option<String>,
         #[command(flatten)]
         format: Format,
     },
@@ -56,12 +61,15 @@ pub enum Budget {
 /// Whose spending a budget limits.
 #[derive(Debug, Args)]
 pub struct Owner {
-    /// What the budget limits; `members` is the default for each member, `total` the installation
-    #[arg(value_parser = ["agent", "task", "run", "user", "members", "key", "project", "total"])]
+    /// What the budget limits; `members`, `customers` and `tasks` are the defaults for each,
+    /// `task-calls` is the number of paid model calls per task, and `total` is the installation
+    #[arg(value_parser = [
+        "agent", "task", "tasks", "task-calls", "run", "user", "members", "key", "customer",
+        "customers", "project", "total",
+    ])]
     scope: String,
-    /// An id, a name or a user's email address; omit it for `members` and `total`
-    #[arg(value_parser = GivenId::or_name)]
-    name: Option<GivenId>,
+    /// An id, a name or a user's email address; omit it for a default and for `total`
+    name: Option<String>,
 }
 
 /// Runs the command through the API.
@@ -69,8 +77,15 @@ pub async fn run(command: Budget) -> Result<()> {
     match command {
         Budget::List {
             all_projects,
+            scope,
             format,
-        } => list(all_projects, format).await?,
+        } => list(all_projects, scope, format).await?,
+        Budget::Set { owner, amount } if owner.is_default()? => {
+            defaults::change(&owner.scope, Some(amount)).await?
+        }
+        Budget::Remove(owner) if owner.is_default()? => {
+            defaults::change(&owner.scope, None).await?
+        }
         Budget::Set {
             owner,
             amount: (usd, period),
@@ -99,9 +114,9 @@ pub async fn run(command: Budget) -> Result<()> {
     Ok(())
 }
 
-async fn list(all_projects: bool, format: Format) -> Result<()> {
+async fn list(all_projects: bool, scope: Option<String>, format: Format) -> Result<()> {
     let remote = Remote::to_read().await?;
-    let filter = json!({"all_projects": all_projects.then_some(true)});
+    let filter = json!({"all_projects": all_projects.then_some(true), "scope": scope});
     let budgets = remote.list("/api/budgets", &filter).await?;
     let mut columns = COLUMNS.to_vec();
     if all_projects {
@@ -111,6 +126,7 @@ async fn list(all_projects: bool, format: Format) -> Result<()> {
     format.list(budgets, &columns, advice);
     if !format.json && !all_projects {
         print_member_default(&remote.get(MEMBER_DEFAULT).await?);
+        defaults::print(remote.get(defaults::PATH).await?);
     }
     Ok(())
 }
@@ -147,6 +163,7 @@ async fn set(owner: &Owner, (usd, period): (Decimal, &str)) -> Result<()> {
         None => {
             body["scope"] = json!(owner.scope);
             body["scope_id"] = json!(scope_id);
+            body["customer"] = json!(owner.customer());
             remote.post("/api/budgets", &without_nulls(body)).await?
         }
     };
@@ -162,8 +179,26 @@ impl Owner {
         self.scope == "members" && self.name.is_none()
     }
 
+    fn is_default(&self) -> Result<bool> {
+        let is_default = defaults::SCOPES.contains(&self.scope.as_str());
+        ensure!(
+            !is_default || self.name.is_none(),
+            "the default for {} takes no name",
+            self.scope
+        );
+        Ok(is_default)
+    }
+
+    fn customer(&self) -> Option<&String> {
+        self.name.as_ref().filter(|_| self.scope == "customer")
+    }
+
     async fn id(&self, remote: &Remote) -> Result<Option<Uuid>> {
-        match (self.scope.as_str(), &self.name) {
+        if self.customer().is_some() {
+            return Ok(None);
+        }
+        let name = self.name.as_deref().map(GivenId::or_name).transpose();
+        match (self.scope.as_str(), &name.map_err(anyhow::Error::msg)?) {
             ("total", None) => Ok(None),
             ("total", Some(name)) => bail!("the total budget takes no name, but got {name}"),
             ("members", Some(name)) => {
@@ -182,7 +217,7 @@ impl Owner {
 
     /// The path of the owner's budget, if it has one.
     async fn budget(&self, remote: &Remote, id: Option<Uuid>) -> Result<Option<String>> {
-        let filter = json!({"scope": self.scope, "scope_id": id});
+        let filter = json!({"scope": self.scope, "scope_id": id, "customer": self.customer()});
         let budgets = remote.list("/api/budgets", &filter).await?;
         let path = |it: &Value| Ok(format!("/api/budgets/{}", api::text(it, "id")?));
         budgets.first().map(path).transpose()

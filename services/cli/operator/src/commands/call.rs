@@ -43,6 +43,7 @@ const FIELDS: &[Column] = &[
     ("route", "route"),
     ("agent", "agent"),
     ("key", "key"),
+    ("customer", "customer"),
     ("tags", "tags"),
     ("task", "task_id"),
     ("attempt", "attempt"),
@@ -83,6 +84,9 @@ pub struct List {
     /// Only the calls of this agent
     #[arg(long, value_parser = GivenId::or_name)]
     agent: Option<GivenId>,
+    /// Only the calls for this customer
+    #[arg(long)]
+    customer: Option<String>,
     /// Only the calls that this model served
     #[arg(long)]
     model: Option<String>,
@@ -110,6 +114,7 @@ async fn list(remote: &Remote, options: List) -> Result<()> {
         "task_id": remote.resolve_option(options.task.as_ref(), "task").await?,
         "agent_id": remote.resolve_option(options.agent.as_ref(), "agent").await?,
         "service_id": options.model,
+        "customer": options.customer,
         "outcome": options.outcome,
         "limit": options.limit,
     });

@@ -11,7 +11,7 @@ use crate::table::{Column, Format};
 /// The options that ask for a report in place of the overview.
 #[derive(Debug, Args)]
 pub struct Report {
-    /// Group by project, user, key, model, month, day or tag:NAME; separate several with commas
+    /// Group by project, user, key, customer, model, month, day or tag:NAME; separate several with commas
     #[arg(long, value_name = "GROUPS", conflicts_with = "task")]
     by: Option<String>,
     /// Report on this month, in UTC, such as 2027-01
@@ -72,6 +72,7 @@ fn columns(by: &str) -> Vec<Column> {
         "project" => vec![("PROJECT", "project")],
         "user" => vec![("USER ID", "user_id"), ("USER", "email")],
         "key" => vec![("KEY ID", "key_id"), ("KEY", "key")],
+        "customer" => vec![("CUSTOMER", "customer")],
         "model" => vec![("MODEL", "model")],
         "month" => vec![("MONTH", "month")],
         "day" => vec![("DAY", "day")],

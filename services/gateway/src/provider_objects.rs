@@ -1,0 +1,73 @@
+//! The ids of responses, items, conversations and containers that a provider stores.
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::conversation::digest;
+use crate::request::ModelRequest;
+use crate::usage::items;
+
+/// An input item, without its content.
+#[derive(Deserialize)]
+struct Item {
+    #[serde(default)]
+    id: Value,
+    #[serde(default)]
+    container_id: Value,
+    encrypted_content: Option<IgnoredAny>,
+    role: Option<IgnoredAny>,
+    r#type: Option<String>,
+}
+
+impl Item {
+    /// Whether the provider must look up its content.
+    fn is_reference(&self) -> bool {
+        match self.r#type.as_deref() {
+            None => self.role.is_none(),
+            Some("message") => false,
+            Some(kind) => !kind.starts_with("function_call") && self.encrypted_content.is_none(),
+        }
+    }
+}
+
+/// The digest of an id, or of an object's id.
+fn id(object: &Value) -> Option<Uuid> {
+    digest(object.get("id").unwrap_or(object))
+}
+
+/// The objects that a request refers to.
+pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
+    let members = ["previous_response_id", "conversation", "container"];
+    let mut ids = members.map(|name| id(&request.value(name))).to_vec();
+    if request.route.is_responses() {
+        for tool in request.tools() {
+            ids.extend([id(&tool.container), id(&tool.environment["container_id"])]);
+        }
+        for item in request.messages() {
+            if let Some(item) = crate::request::read::<Item>(item.get()) {
+                ids.extend([
+                    id(&item.id).filter(|_| item.is_reference()),
+                    id(&item.container_id),
+                ]);
+            }
+        }
+    }
+    ids.into_iter().flatten().collect()
+}
+
+/// The objects that a response has created or added to.
+pub fn in_response(request: &ModelRequest, response: &Value) -> Vec<Uuid> {
+    let mut ids = vec![id(&response["container"])];
+    if request.route.is_responses() {
+        ids.push(id(&response["conversation"]));
+        let output = || items(&response["output"]);
+        ids.extend(output().map(|item| id(&item["container_id"])));
+        ids.extend(output().map(|item| id(&item["environment"]["container_id"])));
+        if request.value("store") != false {
+            ids.extend(output().chain([response]).map(id));
+        }
+    }
+    ids.into_iter().flatten().collect()
+}

@@ -1,0 +1,47 @@
+-- Responses, conversations and containers that a provider stores. All callers share the provider's
+-- key, so only devart can keep them apart. p_digests is a JSON array.
+
+create or replace function devart_private.own_provider_objects(
+    p_call devart.model_calls, p_digests jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.provider_objects (digest, owner_id)
+    select d.digest::uuid, coalesce(
+        devart_private.member_scope_id(p_call.project_id, p_call.user_id), p_call.project_id)
+    from jsonb_array_elements_text(p_digests) as d (digest) order by 1
+    on conflict do nothing;
+end
+$$;
+
+-- Whether one of the objects belongs to another project or user. An unknown object does not.
+create or replace function devart_private.has_foreign_object(
+    p_call devart.model_calls, p_digests jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.provider_objects o
+        where o.digest = any (array(select jsonb_array_elements_text(p_digests)::uuid))
+        group by o.digest
+        having bool_or(o.owner_id in (
+            p_call.project_id, devart_private.member_scope_id(p_call.project_id, p_call.user_id))
+        ) is not true);
+end
+$$;
+
+-- Forgets up to p_limit objects, long after providers have deleted their responses.
+create or replace function devart_private.forget_provider_objects(p_limit int)
+returns int language sql
+set search_path = pg_catalog, pg_temp as $$
+    with gone as (
+        delete from devart_private.provider_objects p where p.ctid = any (array(
+            select o.ctid from devart_private.provider_objects o
+            where o.created_at < now() - interval '400 days'
+            order by o.created_at limit p_limit for update skip locked))
+        returning 1
+    )
+    select count(*)::int from gone
+$$;
