@@ -134,6 +134,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/charges/{hold_id}/release", "post"),
         ("/api/budgets", "get post"),
         ("/api/budgets/{id}", "put delete"),
+        ("/api/budgets/defaults", "get put"),
         ("/api/budgets/member-default", "get put"),
         ("/api/rate-limits", "get put"),
         ("/api/services/{id}/sharing", "put"),

@@ -8,7 +8,12 @@ use crate::support::api::Api;
 use crate::support::budget::{amount, usd};
 
 /// What a call costs whose provider sends this response.
-async fn cost(world: &World, route: &str, members: Value, response: String) -> Result<Decimal> {
+pub(super) async fn cost(
+    world: &World,
+    route: &str,
+    members: Value,
+    response: String,
+) -> Result<Decimal> {
     let before = world.spent().await?;
     world.provider.respond_once(response);
     world
@@ -241,6 +246,47 @@ async fn a_price_update_shows_and_applies_changes_and_keeps_overrides() -> Resul
             admin.post("/api/model-prices", body).await?.expect(422)["field"],
             "catalog"
         );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_search_model_is_charged_its_fee_or_marked() -> Result<()> {
+    let world = World::strict().await?;
+    world.sql("select devart.add_model('gpt-4o-mini-search-preview'), devart.add_model('gpt-5-search-api')").await?;
+    for (model, expected, is_partial) in [
+        ("gpt-4o-mini-search-preview", "0.01015", false),
+        ("gpt-5-search-api", "0.00125", true),
+    ] {
+        let response = json!({"usage": {"prompt_tokens": 1000}}).to_string();
+        assert_eq!(
+            cost(&world, CHAT, json!({"model": model}), response).await?,
+            usd(expected)
+        );
+        assert_eq!(world.last_call().await["partly_priced"], is_partial);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn providers_get_catalog_prices_under_their_usual_names() -> Result<()> {
+    let db = Database::create().await?;
+    for (provider, upstream, expected) in [
+        ("gemini", "gemini-2.5-pro", "0.75"),
+        ("vertex_eu", "models/gemini-2.5-pro", "0.75"),
+        ("gemini", "gemini-2.5-pro*", "1"),
+        ("openai_second", "gpt-5-mini", "0.25"),
+        ("grok", "grok-3", "3"),
+    ] {
+        let add = sqlx::query_scalar("select devart.add_model($2, $1)");
+        let id: Uuid = add
+            .bind(provider)
+            .bind(upstream)
+            .fetch_one(&db.owner)
+            .await?;
+        let price = sqlx::query_scalar("select input_price from devart.model_status where id = $1");
+        let price: Decimal = price.bind(id).fetch_one(&db.owner).await?;
+        assert_eq!(price, usd(expected), "{provider}");
     }
     Ok(())
 }

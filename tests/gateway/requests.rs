@@ -167,3 +167,38 @@ async fn the_mock_model_makes_the_tool_calls_that_a_prompt_lists() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn requests_of_codex_and_azure_clients_are_served_as_they_expect() -> Result<()> {
+    let world = World::strict().await?;
+    let send = crate::support::http::send;
+    let azure = "/openai/deployments/smart/chat/completions?api-version=2024-10-21";
+    let call = world
+        .gateway
+        .http
+        .request(Method::POST, azure)
+        .header("api-key", &world.agent.key);
+    send(call.json(&json!({"messages": []}))).await?.expect(200);
+    assert_eq!(world.provider.latest().context("a request")?.uri, CHAT);
+
+    let lite = "x-openai-internal-codex-responses-lite";
+    let codex = |path| {
+        let call = world
+            .client
+            .request(Method::POST, path)
+            .json(&request(RESPONSES, "Hi"));
+        call.header("originator", "codex_exec").header(lite, "true")
+    };
+    // A tight budget would add a cap on other routes.
+    world.model("smart", json!({"budget_usd": 0.1})).await?;
+    send(codex("/v1/responses/compact")).await?.expect(200);
+    assert_eq!(
+        world.provider.latest().context("a request")?.headers[lite],
+        "true"
+    );
+    assert_eq!(world.spent().await?, world.served_usd());
+    world.model("smart", json!({"budget_usd": 0})).await?;
+    let error = send(codex(RESPONSES)).await?.expect(400);
+    assert_eq!(error["error"]["code"], "over_budget");
+    Ok(())
+}

@@ -73,3 +73,28 @@ async fn a_personal_keys_tool_calls_are_charged_to_its_owner_and_not_stored() ->
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn the_record_of_refused_calls_is_bounded() -> Result<()> {
+    let world = World::start().await?;
+    let client = key(&world, "admin", "'app', true").await?;
+    for size in [1_000_000, 100] {
+        let arguments = json!({"text": "x".repeat(size)});
+        fails(
+            call(&client, "mail/delete_all", arguments).await?,
+            "needs approval",
+        );
+    }
+    let stored = "select jsonb_agg(arguments is not null order by id) from devart.tool_calls";
+    assert_eq!(world.value(stored).await?, json!([false, true]));
+    let repeat = r#"select devart_private.refuse_server_call(jsonb_populate_record(c, '{"id": null}'), '')
+        from devart.tool_calls c, generate_series(1, 510)"#;
+    world.sql(repeat).await?;
+    assert_eq!(
+        world
+            .value("select to_jsonb(count(*)) from devart.tool_calls")
+            .await?,
+        1000
+    );
+    Ok(())
+}

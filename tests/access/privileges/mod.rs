@@ -662,6 +662,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "note_client_left",
         "readiness",
         "record_refused_call",
+        "release_unsent_calls",
         "renew_model_calls",
         "report_gateway",
         "report_tool_server",

@@ -799,6 +799,10 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.reads_shared_costs()", "-+++++++++-"),
     ("select devart.shared_services()", "-+++++++++-"),
+    (
+        "select devart.update_budget_defaults(jsonb_build_object('task_budget_usd', 2))",
+        "---+-----+-",
+    ),
     ("select devart.set_member_budget(50)", "---+-----+-"),
     ("select devart.share_service('{service}')", "---+-----+-"),
     ("read: select from devart.costs_by_kind()", "-+++----++-"),

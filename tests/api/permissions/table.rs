@@ -615,6 +615,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"budget_usd": 6}"#,
         "---+-----+-",
     ),
+    ("GET", "/api/budgets/defaults", "", "-+++++-+++-"),
+    (
+        "PUT",
+        "/api/budgets/defaults",
+        r#"{"customer_budget_usd": 50}"#,
+        "---+-----+-",
+    ),
     ("GET", "/api/budgets/member-default", "", "-+++++-+++-"),
     (
         "PUT",

@@ -235,6 +235,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "remove_model",
             "remove_model_deployment",
             "set_member_budget",
+            "update_budget_defaults",
             "set_rate_limit",
             "set_service_price",
             "settle_charge",

@@ -23,6 +23,10 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("reset_setting.key", "'retry_base_seconds'"),
     ("cost_report.groups", "'{project}'"),
     ("set_member_budget.budget_usd", "50"),
+    (
+        "update_budget_defaults.changes",
+        r#"'{"task_budget_usd": 2}'"#,
+    ),
     ("set_member_budget.period", "'month'"),
     ("set_rate_limit.scope", "'agent'"),
     ("set_rate_limit.scope_id", "<agent.id>"),

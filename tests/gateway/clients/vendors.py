@@ -84,6 +84,17 @@ def main() -> None:
     assert claude.messages.count_tokens(model="smart", messages=[]).input_tokens > 0
     assert [it.id for it in gpt.models.list()] == ["broke", "smart"]
     assert [it.id for it in claude.models.list()] == ["broke", "smart"]
+    assert gpt.models.retrieve("smart").id == claude.models.retrieve("smart").id == "smart"
+    assert gpt.responses.compact(model="smart", input="Hi").output[0].type == "compaction"
+    azure = openai.AzureOpenAI(
+        azure_endpoint=ACCESS["base_url"], api_key=ACCESS["api_key"], api_version="2024-10-21"
+    )
+    chat(azure, streamed=True)
+    responses(azure, streamed=False)
+    with pytest.raises(openai.NotFoundError, match="does not serve POST"):
+        azure.images.generate(model="smart", prompt="A teapot")
+    with pytest.raises(openai.NotFoundError, match="devart model add team/nope"):
+        gpt.models.retrieve("team/nope")
 
     key = os.environ["AGENT_KEY"]
     with pytest.raises(openai.RateLimitError, match="Over budget"):

@@ -154,3 +154,44 @@ async fn the_model_is_deferred_and_falls_back_only_when_no_deployment_is_left() 
     assert_eq!(world.sent()["model"], "third");
     Ok(())
 }
+
+#[tokio::test]
+async fn an_account_without_credit_fails_over_and_alerts_but_an_invalid_request_does_not()
+-> Result<()> {
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let world = with_second(&format!("http://{}", listener.local_addr()?)).await?;
+    let refuse = async |axum::Json(request): axum::Json<Value>| {
+        (
+            StatusCode::BAD_REQUEST,
+            axum::Json(request["failure"].clone()),
+        )
+    };
+    let router: axum::Router = axum::Router::new().fallback(refuse);
+    let _serving =
+        AbortOnDropHandle::new(tokio::spawn(axum::serve(listener, router).into_future()));
+    let state = "select cooling_until is not null, exists (
+            select from devart.alerts where kind = 'provider_failing')
+        from devart.model_deployments where provider = 'second'";
+    for (failure, status) in [
+        (
+            json!({"error": {"message": "Invalid role: 'Your credit balance is too low'"}}),
+            400,
+        ),
+        (
+            json!({"error": {"message": "Your credit balance is too low to access the API."}}),
+            200,
+        ),
+        (
+            json!({"error": {"code": "billing_hard_limit_reached"}}),
+            200,
+        ),
+        (json!([{"error": {"message": "API key not valid."}}]), 200),
+    ] {
+        prefer(&world, "second").await?;
+        let body = with(request(CHAT, "Hi"), json!({"failure": failure}));
+        world.client.post(CHAT, body).await?.expect(status);
+        let found: (bool, bool) = sqlx::query_as(state).fetch_one(&world.db.owner).await?;
+        assert_eq!(found, (status == 200, status == 200), "{failure}");
+    }
+    Ok(())
+}

@@ -87,3 +87,19 @@ async fn calls_of_several_models_share_a_limit_exactly() -> Result<()> {
     assert!(!world.gateway.log().contains("deadlock") && !replica.log().contains("deadlock"));
     Ok(())
 }
+
+#[tokio::test]
+async fn running_calls_without_a_cap_count_a_likely_output() -> Result<()> {
+    let world = World::start().await?;
+    world.limit_agent([None, Some(3000), None]).await?;
+    for (text, served) in [
+        ("mock:tokens=1000 mock:delay=1", 3),
+        ("mock:tokens=5 mock:delay=9", 12),
+    ] {
+        let answers =
+            futures::future::try_join_all((0..12).map(|_| chat(&world.client, text))).await?;
+        assert_eq!(answers.iter().filter(|it| it.status == 200).count(), served);
+        world.pass_window().await?;
+    }
+    Ok(())
+}

@@ -115,3 +115,25 @@ async fn the_retry_of_a_refused_request_does_not_get_an_earlier_response() -> Re
     assert_eq!(world.provider.served().calls, 2);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_task_that_is_limited_in_every_attempt_fails_after_twenty_requeues() -> Result<()> {
+    let world = World::start().await?;
+    world.exhaust_limit(&world.client).await?;
+    let task_id = queue::create(&world.db.owner, json!({"title": "t", "max_retries": 0})).await?;
+    let attempt = async || {
+        let (claim, client) = world.claim().await?;
+        chat(&client, "Hi").await?.expect(429);
+        anyhow::Ok(queue::fail(&world.db.owner, &claim, true).await?.0)
+    };
+    for _ in 0..20 {
+        attempt().await?;
+        resume(&world, task_id).await?;
+    }
+    assert_eq!(attempt().await?, "FAILED");
+    world
+        .sql("select devart.retry_task(id) from devart.inbox()")
+        .await?;
+    assert_eq!(attempt().await?, "SCHEDULED");
+    Ok(())
+}

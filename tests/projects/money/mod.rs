@@ -1,6 +1,7 @@
 //! Services, budgets and costs in projects.
 
 mod budgets;
+mod excess;
 mod reports;
 mod services;
 

@@ -3,6 +3,7 @@
 
 mod client;
 mod contender;
+pub mod customers;
 pub mod keys;
 mod servers;
 pub mod throughput;

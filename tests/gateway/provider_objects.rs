@@ -1,0 +1,98 @@
+//! Callers share a provider's key, but not the objects that it stores.
+
+use super::*;
+use crate::support::gateway::create_key;
+use crate::support::projects::Project;
+
+#[tokio::test]
+async fn a_stored_object_is_refused_to_other_projects_and_users() -> Result<()> {
+    let world = World::start().await?;
+    let stranger = Project::create(&world.db, "sales")
+        .await?
+        .agent(&world.db, "seller", &[])
+        .await?;
+    let stranger = world.gateway.http.with_token(&stranger.key);
+    let (ada, bob) = (
+        world.db.person("admin").await?,
+        world.db.person("admin").await?,
+    );
+    let key = async |user, name| {
+        anyhow::Ok(
+            world
+                .gateway
+                .http
+                .with_token(&create_key(&world.db, user, name).await?),
+        )
+    };
+    let (laptop, desktop, bobs) = (
+        key(ada, "'a'").await?,
+        key(ada, "'b'").await?,
+        key(bob, "'c'").await?,
+    );
+    for (mark, creator, allowed, refused) in [
+        ("team", &world.client, &bobs, vec![&stranger]),
+        (
+            "ada",
+            &laptop,
+            &desktop,
+            vec![&stranger, &bobs, &world.client],
+        ),
+    ] {
+        let [response, item, conversation, container] =
+            ["resp", "rs", "conv", "cntr"].map(|it| format!("{it}_{mark}"));
+        let stored = json!({
+            "id": response, "conversation": {"id": conversation},
+            "output": [{"id": item}, {"container_id": container}],
+        });
+        world.provider.respond_once(events(&[
+            json!({"type": "response.completed", "response": stored}),
+        ]));
+        assert_eq!(
+            creator
+                .post(RESPONSES, streamed(RESPONSES, "Hi"))
+                .await?
+                .status,
+            200
+        );
+        for (route, members) in [
+            (RESPONSES, json!({"previous_response_id": response})),
+            (
+                "/v1/responses/compact",
+                json!({"previous_response_id": response}),
+            ),
+            (RESPONSES, json!({"conversation": {"id": conversation}})),
+            (
+                RESPONSES,
+                json!({"input": [{"type": "item_reference", "id": item}]}),
+            ),
+            (
+                RESPONSES,
+                json!({"input": [{"type": "reasoning", "id": item, "summary": []}]}),
+            ),
+            (
+                RESPONSES,
+                json!({"tools": [{"type": "code_interpreter", "container": container}]}),
+            ),
+            (MESSAGES, json!({"container": container})),
+        ] {
+            let body = with(request(route, "Hi"), members);
+            allowed.post(route, body.clone()).await?.expect(200);
+            let served = world.provider.served();
+            for client in &refused {
+                let answer = client.post(route, body.clone()).await?;
+                assert_eq!(
+                    answer.header("x-devart-error"),
+                    "object_not_allowed",
+                    "{body}"
+                );
+            }
+            assert_eq!(world.provider.served(), served);
+        }
+    }
+    let old = with(
+        request(RESPONSES, "Hi"),
+        json!({"previous_response_id": "resp_of_0_5_0"}),
+    );
+    stranger.post(RESPONSES, old).await?.expect(200);
+    Ok(())
+}
