@@ -40,6 +40,7 @@ test-slow: test-tools
 # The tests that do not fit into CI's time.
 test-nightly: test-tools
 	$(call RUN_TESTS,nightly)
+	tests/check/run fuzz_targets
 
 # Third-party programs with large downloads. Needs micromamba.
 test-real: test-tools
