@@ -6831,6 +6831,175 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0720_committed_calls.sql', 'c0f27fabfbe33b52d573ad6eb32895ed69c737dee379fefc6ab56683bc2256a4');
 commit;
 
+-- ---- sql/incremental/0725_task_customers.sql ----
+
+begin;
+-- The customer of a task.
+
+set local role devart_owner;
+
+-- A trigger checks it, so that claims and completions pay for no constraint.
+alter table devart.tasks add column customer text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0725_task_customers.sql', '128acb2c254268c8a609b13931f61d97d566c71c4721f647b5959f33fb6fb3aa');
+commit;
+
+-- ---- sql/incremental/0726_applications.sql ----
+
+begin;
+-- Conversations, streams, questions and files (docs/design/applications.md). A foreign key to tasks
+-- would slow every claim, so delete_task_content deletes the rows of a task.
+
+set local role devart_owner;
+
+alter table devart.tasks add column conversation text;
+alter table devart.workflow_runs add column customer text;
+
+-- Instead of an index on tasks, which all tasks would pay for.
+create table devart_private.customer_tasks (
+    task_id uuid primary key,
+    project_id uuid not null,
+    customer text not null
+);
+create index customer_tasks_customer_idx
+    on devart_private.customer_tasks (project_id, customer, task_id);
+
+create table devart_private.conversation_turns (
+    task_id uuid primary key,
+    -- The id of the conversation's concurrency key.
+    key_id uuid not null,
+    turn bigint not null,
+    -- A fork or a repetition reads its original's history, but is not a turn.
+    is_copy boolean not null default false,
+    -- When the task first read its history.
+    history_at timestamptz
+);
+create unique index conversation_turns_turn_key
+    on devart_private.conversation_turns (key_id, turn) where not is_copy;
+
+-- A question is a wait of the kind time that an answer ends early.
+alter table devart.task_waits
+    add column question_id uuid, add column question text, add column answer_schema jsonb;
+create index task_waits_question_idx on devart.task_waits (project_id, question_id)
+    where question_id is not null;
+
+create table devart_private.streams (
+    task_id uuid primary key,
+    -- The last attempt that wrote, and how much. An item that replays a step is many chunks.
+    attempt bigint not null,
+    items bigint not null default 0,
+    chunks bigint not null default 0,
+    bytes bigint not null default 0,
+    -- The attempt whose chunks readers get, and their number.
+    shown_attempt bigint not null,
+    shown_chunks bigint not null default 0,
+    -- The last attempt that differed from those before it.
+    version bigint not null,
+    -- When maintenance next checks whether the stream can be deleted.
+    check_at timestamptz not null default now() + interval '1 day'
+) with (fillfactor = 50);
+create index streams_check_at_idx on devart_private.streams (check_at);
+
+create table devart_private.stream_chunks (
+    task_id uuid not null,
+    attempt bigint not null,
+    seq bigint not null,
+    -- JSON text.
+    chunk text not null,
+    -- The keys of the enclosing steps and the ids of the enclosing tool calls.
+    scopes jsonb,
+    primary key (task_id, attempt, seq)
+);
+
+create table devart_private.files (
+    upload_id uuid primary key default devart.uuid_v7(),
+    -- The public id: a hash of the kind, name, type and content so far.
+    id uuid not null,
+    -- Null for an input file until its task is created.
+    task_id uuid,
+    project_id uuid not null,
+    uploaded_by text not null,
+    kind text not null,
+    name text not null,
+    content_type text not null,
+    size bigint not null default 0,
+    is_complete boolean not null default false,
+    created_at timestamptz not null default clock_timestamp()
+);
+create index files_task_idx on devart_private.files (task_id, id);
+create index files_pending_idx on devart_private.files (created_at)
+    where task_id is null or not is_complete;
+
+create table devart_private.file_parts (
+    upload_id uuid not null constraint file_parts_upload_id_fkey
+        references devart_private.files (upload_id) on delete cascade,
+    start bigint not null,
+    content bytea not null,
+    primary key (upload_id, start)
+);
+-- Most files are compressed already.
+alter table devart_private.file_parts alter column content set storage external;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0726_applications.sql', '466ecd9fc8f43cdfb7f9803778807d7a357932c6e14b3286f22f33c174932300');
+commit;
+
+-- ---- sql/incremental/0740_provider_objects.sql ----
+
+begin;
+-- Who owns the objects that providers store, and what the gateway needs to settle unfinished calls.
+
+set local role devart_owner;
+
+create table devart_private.provider_objects (
+    -- Of the provider's id.
+    digest uuid not null,
+    -- The project, or for a personal key its owner's member_scope_id.
+    owner_id uuid not null,
+    created_at timestamptz not null default now(),
+    primary key (digest, owner_id)
+);
+create index provider_objects_age_idx on devart_private.provider_objects (created_at);
+
+alter table devart.model_calls
+    add column ticket uuid, add column prompt_prefix uuid, add column input_estimate bigint;
+
+-- The part of tokens that is a guess at the output of a call without a cap.
+alter table devart_private.rate_limit_calls add column likely_output bigint not null default 0;
+alter type devart_private.planned_call add attribute likely_output bigint;
+
+create index tool_calls_refused_idx on devart.tool_calls (coalesce(task_id, agent_id, key_id), id)
+    where outcome = 'refused';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0740_provider_objects.sql', 'e87e95ef2bd71874346d853a98895cda4dccefeb8eb907b79cda5317cd53ff47');
+commit;
+
+-- ---- sql/incremental/0741_customer_budgets.sql ----
+
+begin;
+-- Budgets of customers, and a project's defaults for customers and tasks.
+
+set local role devart_owner;
+
+alter type devart.budget_scope add value 'customer';
+
+alter table devart.budgets
+    add column customer text, add column with_task boolean not null default false;
+create index budgets_customer_idx on devart.budgets (customer) where customer is not null;
+
+alter table devart.projects
+    add column customer_budget_usd devart.budget_usd,
+    add column customer_budget_period devart.budget_period not null default 'month',
+    add column task_budget_usd devart.budget_usd,
+    add column task_call_limit int constraint projects_task_call_limit_check
+        check (task_call_limit between 1 and 1000000);
+
+alter table devart.model_calls add column customer text;
+create index model_calls_customer_idx on devart.model_calls (customer, id)
+    where customer is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0741_customer_budgets.sql', '2fc7529efed530115a10fd94a0012397002a1b66c44e718db23ac947b9e3ebcd');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -7419,7 +7588,9 @@ begin
     if put_user.encrypted_password is not null then
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
-    insert into devart.user_roles as r (user_id, role) values (v_user_id, put_user.app_role)
+    -- Null for a member of another project, whose role in the installation stays as it is.
+    insert into devart.user_roles as r (user_id, role)
+    select v_user_id, put_user.app_role where put_user.app_role is not null
     on conflict (user_id) do update set role = excluded.role, from_group = false
         where r.role <> excluded.role or r.from_group;
     return v_user_id;
@@ -9850,11 +10021,20 @@ create or replace trigger service_prices_audit after insert or update or delete
     on devart.service_prices
     for each row execute function devart_private.audit();
 
-create or replace trigger budgets_audit after insert or delete on devart.budgets
-    for each row execute function devart_private.audit();
+-- The budgets that come and go with each task or customer are not recorded.
+create or replace trigger budgets_audit after insert on devart.budgets
+    for each row when (not new.with_task and not (new.scope = 'customer' and new.from_default))
+    execute function devart_private.audit();
+create or replace trigger budgets_delete_audit after delete on devart.budgets
+    for each row when (not old.with_task or pg_trigger_depth() = 0)
+    execute function devart_private.audit();
 create or replace trigger budgets_update_audit
     after update of budget_usd, period, time_zone, hard_limit, alert_thresholds on devart.budgets
-    for each row execute function devart_private.audit();
+    for each row when (case old.scope
+        when 'task' then old.from_default = new.from_default
+        when 'customer' then not new.from_default or old.hard_limit <> new.hard_limit
+        else true end)
+    execute function devart_private.audit();
 reset role;
 commit;
 
@@ -11910,7 +12090,11 @@ declare
     v_is_full boolean;
     v_moved int := 0;
     v_next record;
+    v_turn uuid := devart_private.current_turn(p_key_id);
 begin
+    if v_turn is not null then
+        return devart_private.offer_turn(p_key_id, v_turn);
+    end if;
     -- A shortcut for the most common case: an idle key with one slot and one lane.
     select q.task_id, q.concurrency_limit, q.concurrency_limit = 1 and not exists (
             select from devart_private.key_queue o
@@ -12685,6 +12869,9 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
@@ -12715,7 +12902,11 @@ create or replace function devart.create_task(
     traceparent text default null,
     timeout_seconds int default null,
     concurrency_key text default null,
-    concurrency_limit int default null
+    concurrency_limit int default null,
+    customer text default null,
+    conversation text default null,
+    budget_usd numeric default null,
+    files uuid[] default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -12733,6 +12924,16 @@ begin
             create_task.parent_task_id, create_task.service_id, create_task.required_capabilities,
             create_task.run_at, create_task.max_retries, create_task.estimated_cost_usd,
             create_task.depends_on, create_task.needs_approval, create_task.timeout_seconds);
+        if pg_catalog.num_nonnulls(
+            create_task.customer, create_task.conversation, create_task.budget_usd,
+            create_task.files[1]) operator(pg_catalog.>) 0
+        then
+            v_digest := pg_catalog.sha256(v_digest operator(pg_catalog.||) pg_catalog.convert_to(
+                pg_catalog.jsonb_build_array(
+                    create_task.customer, create_task.conversation,
+                    pg_catalog.trim_scale(create_task.budget_usd),
+                    coalesce(create_task.files, '{}'))::text, 'UTF8'));
+        end if;
         -- With a token for one task a program takes none of its agent's keys.
         v_key := coalesce(
             devart.my_task_id()::text operator(pg_catalog.||) ':' operator(pg_catalog.||) case
@@ -12751,7 +12952,8 @@ begin
         insert into devart.tasks as t (
             title, description, priority, payload, parent_task_id, service_id,
             required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
-            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit, status
+            traceparent, timeout_seconds, request_digest, concurrency_key, concurrency_limit,
+            customer, conversation, status
         ) values (
             create_task.title, create_task.description, create_task.priority,
             coalesce(create_task.payload, '{}'), create_task.parent_task_id,
@@ -12760,6 +12962,7 @@ begin
             create_task.estimated_cost_usd, v_key, create_task.traceparent,
             create_task.timeout_seconds, v_digest,
             create_task.concurrency_key, create_task.concurrency_limit,
+            create_task.customer, create_task.conversation,
             case
                 when create_task.needs_approval then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
@@ -12791,7 +12994,7 @@ begin
            and v_task.request_digest is null
            or v_task.request_digest operator(pg_catalog.<>) v_digest
            -- Arrays compare nulls as equal.
-           or array[v_task.concurrency_key] operator(pg_catalog.<>)
+           or v_task.conversation is null and array[v_task.concurrency_key] operator(pg_catalog.<>)
                array[create_task.concurrency_key]
            or coalesce(v_task.concurrency_limit, 1) operator(pg_catalog.<>)
                coalesce(create_task.concurrency_limit, 1) then
@@ -12799,6 +13002,10 @@ begin
                 using errcode = '23505', detail = '{"field": "idempotency_key"}';
         end if;
         return v_task;
+    end if;
+    if create_task.budget_usd is not null or create_task.files is not null then
+        perform devart.equip_new_task(
+            (v_created.task).id, create_task.budget_usd, create_task.files);
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- By id, as whoever ends several of them locks them.
@@ -12852,8 +13059,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Creates many tasks in one statement; each element has the arguments of create_task but
--- depends_on and needs_approval. Returns their ids in the order given; for an idempotency_key that
--- is known already, also from the same batch, that of the task that it made.
+-- depends_on, needs_approval, budget_usd and files. Returns their ids in the order given; for an
+-- idempotency_key that is known already, also from the same batch, that of its task.
 -- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)
 returns setof uuid language plpgsql
@@ -12862,7 +13069,8 @@ declare
     v_members constant text[] := array[
         'title', 'description', 'priority', 'payload', 'parent_task_id', 'service_id',
         'required_capabilities', 'run_at', 'max_retries', 'estimated_cost_usd', 'idempotency_key',
-        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit'];
+        'traceparent', 'timeout_seconds', 'concurrency_key', 'concurrency_limit', 'customer',
+        'conversation'];
     v_problem text;
     v_task record;
     v_ids uuid[];
@@ -12913,7 +13121,8 @@ begin
                         parent_task_id uuid, service_id uuid, required_capabilities text[],
                         run_at timestamptz, max_retries int, estimated_cost_usd numeric,
                         idempotency_key text, traceparent text, timeout_seconds int,
-                        concurrency_key text, concurrency_limit int
+                        concurrency_key text, concurrency_limit int, customer text,
+                        conversation text
                     )) with ordinality r
                     order by case when v_deadlocks > 0 then r.idempotency_key end, r.ordinality
                 loop
@@ -12925,7 +13134,8 @@ begin
                         traceparent => v_task.traceparent,
                         timeout_seconds => v_task.timeout_seconds,
                         concurrency_key => v_task.concurrency_key,
-                        concurrency_limit => v_task.concurrency_limit) c);
+                        concurrency_limit => v_task.concurrency_limit, customer => v_task.customer,
+                        conversation => v_task.conversation) c);
                 end loop;
                 exit;
             -- Another batch has the same keys in another order. This one gives way and goes by
@@ -12944,19 +13154,19 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, parent_task_id, service_id, required_capabilities,
         run_at, max_retries, estimated_cost_usd, traceparent, timeout_seconds,
-        concurrency_key, concurrency_limit, project_id
+        concurrency_key, concurrency_limit, customer, conversation, project_id
     )
     select
         n.title, n.description, n.priority, coalesce(n.payload, '{}'), n.parent_task_id,
         n.service_id, coalesce(n.required_capabilities, '{}'), n.run_at,
         coalesce(n.max_retries, 3), n.estimated_cost_usd, n.traceparent,
-        n.timeout_seconds, n.concurrency_key, n.concurrency_limit,
+        n.timeout_seconds, n.concurrency_key, n.concurrency_limit, n.customer, n.conversation,
         (select devart.current_project()) -- The default would run for each row.
     from jsonb_to_recordset(create_tasks.tasks) as n (
         title text, description text, priority devart.task_priority, payload jsonb,
         parent_task_id uuid, service_id uuid, required_capabilities text[], run_at timestamptz,
         max_retries int, estimated_cost_usd numeric, traceparent text, timeout_seconds int,
-        concurrency_key text, concurrency_limit int
+        concurrency_key text, concurrency_limit int, customer text, conversation text
     )
     returning t.id;
 end
@@ -13164,14 +13374,15 @@ begin
     insert into devart.tasks as t (
         title, description, priority, payload, service_id, required_capabilities, max_retries,
         estimated_cost_usd, timeout_seconds, needs_approval, trust, repository, replay_of,
-        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit
+        idempotency_key, request_digest, project_id, concurrency_key, concurrency_limit, customer
     )
     select
         o.title, o.description, o.priority, coalesce(p_payload, o.payload), o.service_id,
         coalesce(p_capabilities, o.required_capabilities), o.max_retries,
         o.estimated_cost_usd, o.timeout_seconds,
         o.needs_approval, o.trust, o.repository, o.id, p_key, v_digest,
-        o.project_id, o.concurrency_key, o.concurrency_limit
+        o.project_id, case when o.conversation is null then o.concurrency_key end,
+        case when o.conversation is null then o.concurrency_limit end, o.customer
     from devart.tasks o where o.id = p_task_id and devart_private.in_project(o.project_id)
     on conflict (
         coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key, project_id
@@ -13181,6 +13392,7 @@ begin
         return devart_private.earlier_replay(
             p_task_id, p_key, v_digest);
     end if;
+    perform devart_private.copy_task_content(p_task_id, v_task.id);
     v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)
@@ -13677,7 +13889,10 @@ drop function if exists
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust);
+        devart.task_trust),
+    devart.find_tasks(
+        text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
+        devart.task_trust, timestamptz, timestamptz, text);
 
 -- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
 -- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
@@ -13696,7 +13911,9 @@ create or replace function devart.find_tasks(
     trust devart.task_trust default null,
     since timestamptz default null,
     until timestamptz default null,
-    event text default 'created'
+    event text default 'created',
+    customer text default null,
+    conversation text default null
 )
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_mergejoin = off
@@ -13716,11 +13933,14 @@ declare
         't.agent_id = ' || quote_literal(find_tasks.agent_id),
         't.workflow_run_id = ' || quote_literal(find_tasks.workflow_run_id),
         't.trust = ' || quote_literal(find_tasks.trust),
+        't.customer = ' || quote_literal(find_tasks.customer),
+        't.conversation = ' || quote_literal(find_tasks.conversation),
         devart_private.task_time_condition(find_tasks.event, find_tasks.since, find_tasks.until),
         case find_tasks.flagged when true then 't.is_flagged' when false then 'not t.is_flagged' end
     ], null);
     v_own text := '(t.agent_id = ' || quote_literal(v_me)
         || ' or t.parent_task_id is not null and t.created_by = ' || quote_literal(v_me) || ')';
+    v_by_customer boolean := num_nonnulls(find_tasks.customer, find_tasks.conversation) > 0;
     v_condition text;
     v_words text := find_tasks.q;
     v_queries text[];
@@ -13734,7 +13954,7 @@ begin
         return;
     end if;
     v_condition := coalesce(nullif(array_to_string(v_filters, ' and '), ''), 'true');
-    if v_only_task is not null
+    if v_only_task is not null or v_by_customer
        or v_words is not null and (v_me is not null or v_filters <> '{}')
            and devart_private.is_common(v_words, concat_ws(' and ', v_own, v_condition)) then
         v_condition := v_condition || coalesce(' and t.title ilike ' || quote_literal(
@@ -13749,6 +13969,10 @@ begin
             devart_private.newest_tasks(
                 format('t.parent_task_id = %L and %s', v_only_task, v_condition),
                 find_tasks.before, find_tasks.max_rows)];
+    elsif v_by_customer then
+        v_queries := array[devart_private.newest_tasks_of_customer(
+            find_tasks.customer, find_tasks.conversation, concat_ws(' and ', v_own, v_condition),
+            find_tasks.before, find_tasks.max_rows)];
     elsif v_me is not null and v_words is null and find_tasks.flagged is not true then
         v_queries := devart_private.newest_tasks_for(
             v_me, find_tasks.status, find_tasks.priority, find_tasks.trust, v_condition,
@@ -15204,6 +15428,7 @@ begin
     delete from devart.tool_calls c where c.task_id = old.id;
     delete from devart_private.replay_attempts a where a.task_id = old.id;
     perform devart_private.end_agents_wait(old.id);
+    perform devart_private.delete_task_content(old.id);
     delete from devart_private.late_retries r where r.task_id = old.id;
     delete from devart_private.declined_tasks d where d.task_id = old.id;
     return null;
@@ -15741,8 +15966,11 @@ $$;
 create or replace function devart_private.end_these_waits(p_ids uuid[])
 returns int language sql
 set search_path = pg_catalog, pg_temp as $$
-    select count(*) filter (where devart_private.wake_task(w.task_id, case w.kind
-        when 'time' then jsonb_build_object('reason', 'time', 'at', w.expires_at)
+    select count(*) filter (where devart_private.wake_task(w.task_id, case
+        when w.question_id is not null then jsonb_build_object(
+            'reason', 'expired', 'of', 'question', 'payload', null, 'question_id', w.question_id,
+            'text', w.question)
+        when w.kind = 'time' then jsonb_build_object('reason', 'time', 'at', w.expires_at)
         else jsonb_build_object(
             'reason', 'expired', 'of', w.kind, 'payload', w.otherwise) end))::int
     from devart.task_waits w where w.task_id = any (p_ids)
@@ -16154,6 +16382,8 @@ set search_path = pg_catalog, pg_temp as $$
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
             when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
+            when a.detail ? 'approver' then format(
+                'Waiting for the customer to confirm a call of %s.', a.detail ->> 'tool')
             when a.detail ? 'tool' then format(
                 'Waiting for approval to call the tool %s.', a.detail ->> 'tool')
             when a.subject = 'step' then format(
@@ -16201,14 +16431,16 @@ set search_path = pg_catalog, pg_temp as $$
                       where t.parent_task_id = p_task.id
                         and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
                       order by t.id limit 10) c))
-            else '[]' end || '[{"kind": "time"}]',
+            else case when w.question_id is null then '[]' else '[{"kind": "people"}]' end::jsonb
+            end || '[{"kind": "time"}]',
         'why', format(case w.kind
             when 'event' then 'Waiting for the event %1$s%2$s, until %3$s.'
             when 'children' then 'Waiting for its child tasks, until %3$s.' || case
                 when devart_private.waits_for_itself(p_task.id)
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
-            else 'Sleeping until %3$s.' end,
+            else case when w.question_id is null then 'Sleeping until %3$s.'
+                else 'Waiting for the answer to its question, until %3$s.' end end,
             w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
@@ -16255,7 +16487,9 @@ begin
         when 'IN_PROGRESS' then devart_private.why_in_progress(v_task)
         when 'WAITING' then devart_private.why_waiting(v_task)
         else devart_private.why_ended(v_task) end;
-    if v_task.concurrency_key is not null
+    if v_task.conversation is not null then
+        v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
+    elsif v_task.concurrency_key is not null
        and v_task.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then
         v_why := v_why || devart_private.why_concurrency(v_task);
     end if;
@@ -16318,7 +16552,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- For lists: whom or what a task waits for that is AWAITING_APPROVAL or WAITING, in a word: people,
--- money, event, time or children. Null for an agent that may not see the task.
+-- money, event, time, children or question. Null for an agent that may not see the task.
 create or replace function devart.waits_for(task_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -16326,14 +16560,23 @@ begin
     if not devart_private.may_see_task(waits_for.task_id) then
         -- A task that the same statement created is not visible yet, and can only await approval.
         return case when devart_private.sees_project(devart.current_project()) then 'people' end;
-    elsif exists (
-        select from devart_private.budget_waits w where w.task_id = waits_for.task_id
-    ) then
+    end if;
+    return devart_private.awaited_by(waits_for.task_id);
+end
+$$;
+
+create or replace function devart_private.awaited_by(p_task_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if exists (select from devart_private.budget_waits w where w.task_id = p_task_id) then
         return 'money';
+    elsif devart_private.open_question(p_task_id) is not null then
+        return 'question';
     end if;
     return coalesce((
         select w.kind from devart.task_waits w
-        where w.task_id = waits_for.task_id and w.kind <> 'approval')::text, 'people');
+        where w.task_id = p_task_id and w.kind <> 'approval')::text, 'people');
 end
 $$;
 reset role;
@@ -17063,7 +17306,8 @@ set search_path = pg_catalog, pg_temp as $$
                           where a.id = p_agent_id and a.project_id = p.id))
             else jsonb_strip_nulls(jsonb_build_object('budget_id', p_limit.id, 'name', coalesce(
                 (select n.name from devart.projects n where n.id = p_limit.scope_id),
-                (select k.name from devart.gateway_keys k where k.id = p_limit.scope_id))))
+                (select k.name from devart.gateway_keys k where k.id = p_limit.scope_id),
+                (select b.customer from devart.budgets b where b.id = p_limit.id))))
         end,
         p.id)
     from devart_private.project_of_limit(p_limit.id) p (id)
@@ -17421,6 +17665,16 @@ begin
 end
 $$;
 
+-- The scope_id of a customer's budget.
+create or replace function devart_private.customer_scope_id(p_project_id uuid, p_customer text)
+returns uuid language plpgsql stable strict parallel safe
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return left(encode(
+        sha256(uuid_send(p_project_id) || convert_to(p_customer, 'UTF8')), 'hex'), 32)::uuid;
+end
+$$;
+
 -- A budget belongs to the project of what it limits. Only in the project "default" can it precede
 -- that, since elsewhere an unknown id must fail like another project's. Errors: P0002, 42501.
 create or replace function devart_private.budgets_find_project()
@@ -17429,7 +17683,16 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_project_id uuid;
 begin
-    if new.scope = 'user' then
+    if (new.scope = 'customer') <> (new.customer is not null) then
+        perform devart_private.refuse_argument(
+            'customer', 'must be given for the scope customer, and for no other');
+    elsif new.scope = 'customer' then
+        perform devart_private.check_length('customer', new.customer, 200);
+        new.scope_id := devart_private.customer_scope_id(new.project_id, new.customer);
+        return new;
+    elsif new.with_task then
+        return new;
+    elsif new.scope = 'user' then
         new.user_id := coalesce(new.user_id, new.scope_id);
         new.scope_id := devart_private.member_scope_id(new.project_id, new.user_id);
         return new;
@@ -17497,14 +17760,18 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     new.from_default := exists (
         select from devart.projects p
-        where p.id = new.project_id and p.member_budget_usd = new.budget_usd - new.raised_usd
-          and p.member_budget_period = new.period);
+        where p.id = new.project_id and case new.scope
+            when 'customer' then p.customer_budget_usd = new.budget_usd - new.raised_usd
+                and p.customer_budget_period = new.period
+            else p.member_budget_usd = new.budget_usd - new.raised_usd
+                and p.member_budget_period = new.period end);
     return new;
 end
 $$;
 create or replace trigger budgets_leave_default before update of budget_usd, period
     on devart.budgets
-    for each row when (old.from_default) execute function devart_private.budgets_leave_default();
+    for each row when (old.from_default and not old.with_task)
+    execute function devart_private.budgets_leave_default();
 
 -- Sets the budget of each member of the current project who has none of their own. Null removes
 -- it. Errors: 22023, 42501.
@@ -17557,7 +17824,7 @@ begin
                 when 'key' then (select k.name from devart.gateway_keys k where k.id = b.scope_id)
                 when 'agent' then (select a.name from devart.agents a where a.id = b.scope_id)
                 when 'user' then (select u.email from auth.users u where u.id = b.user_id)
-            end, b.user_id::text, b.scope_id::text)) end
+            end, b.customer, b.user_id::text, b.scope_id::text)) end
         from devart.budgets b where b.id = p_id);
 end
 $$;
@@ -17679,6 +17946,7 @@ $$;
 -- The budgets of a task, its run and its creator, and of all tasks that it descends from, so that
 -- nobody escapes a limit by creating children. An agent that names no task works on those that it
 -- has in hand: the budgets of all of them apply, so that nobody escapes a limit by naming nothing.
+-- The task's customer counts too. For a gateway key, p_task_id is the scope_id of a customer.
 create or replace function devart_private.budgets_of_tasks(
     p_project_id uuid, p_agent_id uuid, p_task_id uuid
 )
@@ -17693,13 +17961,17 @@ begin
         if not found then
             return '{}';
         end if;
+    elsif exists (select from devart.gateway_keys k where k.id = p_agent_id) then
+        return array(
+            select b.id from devart.budgets b
+            where b.scope = 'customer' and b.scope_id = p_task_id);
     end if;
     return (
-        with recursive work (id, workflow_run_id, created_by) as (
-            select t.id, t.workflow_run_id, t.created_by from devart.tasks t
+        with recursive work (id, workflow_run_id, created_by, customer) as (
+            select t.id, t.workflow_run_id, t.created_by, t.customer from devart.tasks t
             where t.id = p_task_id
             union all
-            select t.id, t.workflow_run_id, t.created_by from devart.tasks t
+            select t.id, t.workflow_run_id, t.created_by, t.customer from devart.tasks t
             where p_task_id is null and t.agent_id = p_agent_id and t.status = 'IN_PROGRESS'
         ),
         line (continues_at, task_ids, run_ids, creator_ids) as (
@@ -17714,6 +17986,8 @@ begin
             union select 'task', w.id from work w
             union select 'run', w.workflow_run_id from work w
             union select 'user', w.created_by from work w
+            union select 'customer', devart_private.customer_scope_id(p_project_id, w.customer)
+                from work w
             union select 'task', u from line l, unnest(l.task_ids) u
             union select 'run', u from line l, unnest(l.run_ids) u
             union select 'user', u from line l, unnest(l.creator_ids) u
@@ -17746,7 +18020,7 @@ returns setof uuid language sql stable as $$
     select unnest(devart_private.budgets_of_tasks(p_project_id, p_payer_id, p_task_id))
     where coalesce(p_payer_id, p_task_id) is not null and exists (
         select from devart.budgets b
-        where b.project_id = p_project_id and b.scope = any ('{task,run,user}'))
+        where b.project_id = p_project_id and b.scope = any ('{task,run,user,customer}'))
 $$;
 
 -- applicable_budgets in id order. p_agent_id can also be a gateway key's id.
@@ -18003,6 +18277,13 @@ declare
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
+    -- A guess must not stop other projects (347_excess_reports.sql).
+    update devart.holds h set most_usd = h.amount_usd + nullif(greatest(r.usd, 0), 0)
+    from (
+        select o.id, devart_private.room_to_report(o.project_id) + o.most_usd - o.amount_usd
+            - sum(o.most_usd - o.amount_usd) over (partition by o.project_id order by o.id) as usd
+        from devart.holds o where o.id = any (p_ids) and o.most_usd > o.amount_usd) r
+    where h.id = r.id and h.most_usd > h.amount_usd + r.usd;
     insert into devart.charges (
         service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
         kind, delegated_from, reason, project_id, key_id, user_id, tags
@@ -19396,6 +19677,56 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/347_excess_reports.sql ----
+
+begin;
+-- A cost that an agent reports beyond its project's budget counts against the project's own limits
+-- only, so that one project cannot stop the others.
+
+-- What is left of the project's hard budget, if there are other projects. Otherwise null.
+create or replace function devart_private.room_to_report(p_project_id uuid)
+returns numeric language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select greatest(devart_private.limit_room(devart_private.limit_of(b)), 0)
+        from devart.budgets b
+        where b.scope = 'project' and b.scope_id = p_project_id and b.hard_limit
+          and not devart_private.has_one_project());
+end
+$$;
+
+-- Adds p_usd to those of the windows that limit no other project, and returns the windows for its
+-- ledger entry. A closed window without a budget takes the place of a shared service's.
+create or replace function devart_private.count_excess(
+    p_service_id uuid, p_window_id uuid, p_budget_window_ids uuid[], p_task_id uuid, p_usd numeric,
+    out window_id uuid, out budget_window_ids uuid[]
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_budget_ids uuid[];
+begin
+    budget_window_ids := array_remove(p_budget_window_ids, (
+        select b.window_id from devart.budgets b where b.scope = 'total' and b.hard_limit));
+    v_budget_ids := devart_private.lock_windows(p_service_id, p_window_id || budget_window_ids);
+    insert into devart.budget_windows as w (
+        id, scope, scope_id, spent_usd, held_usd, window_start, window_end, project_id)
+    select md5(s.window_id::text || 'excess')::uuid, 'service', s.id, 0, 0, s.window_start,
+        clock_timestamp(), s.project_id
+    from devart.service_registry s
+    where s.id = p_service_id and s.window_id = p_window_id and s.shared and s.hard_limit
+      and s.budget_usd is not null
+    on conflict (id) do update set window_end = excluded.window_end
+    returning w.id into window_id;
+    window_id := coalesce(window_id, p_window_id);
+    perform devart_private.adjust_windows(
+        p_service_id, v_budget_ids, window_id || budget_window_ids, p_task_id, p_usd);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/350_money_waits.sql ----
 
 begin;
@@ -19514,6 +19845,9 @@ begin
     perform devart_private.end_budget_wait(old.id);
     perform devart_private.end_holds_of_task(old.id);
     perform devart_private.void_grants_at_commit(old.id);
+    delete from devart.budgets b where b.id = (
+        select o.id from devart.budgets o
+        where o.scope = 'task' and o.scope_id = old.id and o.with_task for update skip locked);
     -- Unless the lines of others go on there.
     delete from devart_private.task_lines l
     where l.task_id = old.id
@@ -20335,6 +20669,155 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/362_budget_defaults.sql ----
+
+begin;
+-- The budgets of customers and of new tasks, and a project's defaults for them. Budgets that devart
+-- creates send no alerts, since there can be thousands.
+
+-- Creates a customer's budget from the project's default if there is none. Returns its scope_id.
+create or replace function devart_private.customer_budget(p_project_id uuid, p_customer text)
+returns uuid language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_scope_id constant uuid := devart_private.customer_scope_id(p_project_id, p_customer);
+begin
+    perform from devart.budgets b where b.scope = 'customer' and b.scope_id = v_scope_id;
+    if not found then
+        -- The lock keeps update_budget_defaults from missing the new row.
+        insert into devart.budgets (
+            project_id, scope, customer, budget_usd, period, from_default, alert_thresholds)
+        select p.id, 'customer', p_customer, p.customer_budget_usd, p.customer_budget_period, true,
+            '{}'
+        from devart.projects p where p.id = p_project_id and p.customer_budget_usd is not null
+        for share
+        on conflict (scope, scope_id) do nothing;
+    end if;
+    return v_scope_id;
+end
+$$;
+
+-- A copy of a task gets the budget that the original's creator gave it, up to the default.
+create or replace function devart_private.budget_new_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task record;
+begin
+    for v_task in
+        select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
+        from new_tasks t join devart.projects p on p.id = t.project_id
+        where t.parent_task_id is null and (
+            p.task_budget_usd is not null or t.replay_of is not null or t.customer is not null)
+        order by t.customer
+    loop
+        perform devart_private.customer_budget(v_task.project_id, v_task.customer);
+        insert into devart.budgets (
+            project_id, scope, scope_id, budget_usd, from_default, with_task, alert_thresholds)
+        select v_task.project_id, 'task', v_task.id, l.usd, l.usd is not distinct from v_task.usd,
+            true, '{}'
+        from least(v_task.usd, (
+            select b.budget_usd - b.raised_usd from devart.budgets b
+            where b.scope = 'task' and b.scope_id = v_task.replay_of and b.with_task
+              and not b.from_default)) as l (usd)
+        where l.usd is not null
+        on conflict (scope, scope_id) do nothing;
+    end loop;
+    return null;
+end
+$$;
+create or replace trigger tasks_get_budgets after insert on devart.tasks
+    referencing new table as new_tasks
+    for each statement execute function devart_private.budget_new_tasks();
+
+-- Gives a new task its creator's budget. Calling it again changes nothing. Errors: 22023.
+create or replace function devart_private.give_task_budget(p_task_id uuid, p_usd numeric)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_usd constant numeric := devart_private.said_amount('budget_usd', p_usd);
+    v_project devart.projects;
+begin
+    select p.* into v_project
+    from devart.tasks t join devart.projects p on p.id = t.project_id where t.id = p_task_id;
+    if v_usd > v_project.task_budget_usd and devart_private.is_api_caller()
+       and not devart.may_write('money', 'admin') then
+        perform devart_private.refuse_argument('budget_usd', format(
+            'must be at most %s, the project''s budget per task. Only an admin can give more',
+            trim_scale(v_project.task_budget_usd)));
+    end if;
+    insert into devart.budgets as b (
+        project_id, scope, scope_id, budget_usd, with_task, alert_thresholds)
+    values (v_project.id, 'task', p_task_id, v_usd, true, '{}')
+    on conflict (scope, scope_id) do update set budget_usd = v_usd, from_default = false
+        where b.from_default;
+end
+$$;
+
+-- Applies the project's default to the customers' budgets that follow it.
+create or replace function devart_private.follow_customer_default(p_project devart.projects)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids constant uuid[] := array(
+        select l.id from devart_private.lock_budgets(array(
+            select b.id from devart.budgets b
+            where b.project_id = p_project.id and b.scope = 'customer'), true) l
+        where l.from_default);
+begin
+    if p_project.customer_budget_usd is null then
+        perform devart.delete_budget(u.id) from unnest(v_ids) u (id);
+    else
+        update devart.budgets b
+        set budget_usd = p_project.customer_budget_usd, period = p_project.customer_budget_period,
+            raised_usd = 0
+        where b.id = any (v_ids);
+    end if;
+end
+$$;
+
+-- Changes the current project's customer_budget_usd, customer_budget_period, task_budget_usd and
+-- task_call_limit. Null removes a limit. Errors: 22023, 42501.
+create or replace function devart.update_budget_defaults(changes jsonb)
+returns devart.projects language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old devart.projects;
+    v_new devart.projects;
+begin
+    perform devart_private.require_admin('money');
+    perform devart_private.check_changes(changes, array[
+        'customer_budget_usd', 'customer_budget_period', 'task_budget_usd', 'task_call_limit']);
+    perform devart_private.said_amount(c.key, c.value::numeric) from jsonb_each_text(changes) c
+    where c.key like '%usd' and c.value is not null;
+    select p.* into v_old from devart.projects p
+    where p.id = (select devart.current_project()) for no key update;
+    v_new := jsonb_populate_record(v_old, changes);
+    if v_new.customer_budget_period is null then
+        perform devart_private.refuse_argument('customer_budget_period', 'must not be null');
+    elsif v_new.task_call_limit not between 1 and 1000000 then
+        perform devart_private.refuse_argument('task_call_limit', 'must be 1 to 1000000');
+    end if;
+    update devart.projects p
+    set customer_budget_usd = v_new.customer_budget_usd, task_budget_usd = v_new.task_budget_usd,
+        customer_budget_period = v_new.customer_budget_period,
+        task_call_limit = v_new.task_call_limit
+    where p.id = v_old.id;
+    if coalesce(v_new.task_call_limit > v_old.task_call_limit, true) then
+        perform devart_private.resume_task(a.subject_id) from devart.approvals a
+        where a.project_id = v_old.id and a.subject = 'budget' and a.status = 'PENDING'
+          and a.detail ->> 'code' = 'call_limit';
+    end if;
+    if (v_new.customer_budget_usd, v_new.customer_budget_period)
+       is distinct from (v_old.customer_budget_usd, v_old.customer_budget_period) then
+        perform devart_private.follow_customer_default(v_new);
+    end if;
+    return v_new;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/365_budget_lists.sql ----
 
 begin;
@@ -20596,6 +21079,269 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/374_unfinished_calls.sql ----
+
+begin;
+-- The cost of calls that were interrupted before their usage arrived, or never sent.
+
+-- Corrects an estimated input by the caller's latest call that began with the same text: by its
+-- real number of tokens, and by the share that was cached.
+create or replace function devart_private.estimate_from_earlier_turn(
+    p_call devart.model_calls, p_usage jsonb, p_prefixes jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_usage || coalesce((
+        select jsonb_strip_nulls(jsonb_build_object(
+            'input_token', n.input - h.cached, 'cached_input_token', nullif(h.cached, 0)))
+        from (
+            (select c.* from devart.model_calls c
+             where c.key_id = p_call.key_id and c.id < p_call.id order by c.id desc limit 1000)
+            union all
+            (select c.* from devart.model_calls c
+             where c.agent_id = p_call.agent_id and c.id < p_call.id order by c.id desc limit 1000)
+        ) e, lateral (
+            select sum(u.value::numeric) as input from jsonb_each(e.usage) u
+            where u.key in ('input_token', 'cached_input_token', 'cache_write_token')) t,
+            ceil((p_usage -> 'input_token')::numeric * t.input / e.input_estimate) as n (input),
+            floor(coalesce((e.usage -> 'cached_input_token')::numeric, 0)
+                * least(n.input / nullif(t.input, 0), 1)) as h (cached)
+        where p_prefixes ? e.prompt_prefix::text and t.input > 0
+          and e.deployment_id = p_call.deployment_id and e.model_asked = p_call.model_asked
+          and e.created_at > p_call.created_at - interval '1 hour'
+        order by e.id desc limit 1), '{}');
+end
+$$;
+
+-- Releases the calls that were admitted with these tickets in the last p_seconds, although their
+-- gateway got an error and never sent them. Calls that were presumed spent are corrected.
+create or replace function devart_private.release_unsent_calls(p_tickets uuid[], p_seconds float8)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+declare
+    v_from constant uuid := devart_private.first_id_at(now() - make_interval(secs => p_seconds));
+    v_ids constant uuid[] := array(
+        select c.id from devart.model_calls c
+        where c.id >= v_from and c.ticket = any (p_tickets) and c.outcome in ('running', 'lost'));
+begin
+    if v_ids = '{}' then
+        return;
+    end if;
+    perform from devart.holds h where h.id = any (v_ids) order by h.id for no key update;
+    perform devart_private.lock_scopes_of_holds(v_ids);
+    perform devart_private.release_holds(array(
+        select h.id from devart.holds h where h.id = any (v_ids) and h.status = 'HELD'),
+        'RELEASED');
+    perform devart_private.settle_model_call(h.id, '{"input_token": 0}')
+    from devart.holds h where h.id = any (v_ids) and h.presumed;
+    perform devart_private.end_limited_calls(v_ids, null);
+    update devart.model_calls c
+    set outcome = 'refused', cost_usd = 0, usage = null, estimated = false, status_code = 503,
+        error = 'the gateway lost its database connection, and did not send the call'
+    where c.id = any (v_ids);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/375_provider_objects.sql ----
+
+begin;
+-- Responses, conversations and containers that a provider stores. All callers share the provider's
+-- key, so only devart can keep them apart. p_digests is a JSON array.
+
+create or replace function devart_private.own_provider_objects(
+    p_call devart.model_calls, p_digests jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.provider_objects (digest, owner_id)
+    select d.digest::uuid, coalesce(
+        devart_private.member_scope_id(p_call.project_id, p_call.user_id), p_call.project_id)
+    from jsonb_array_elements_text(p_digests) as d (digest) order by 1
+    on conflict do nothing;
+end
+$$;
+
+-- Whether one of the objects belongs to another project or user. An unknown object does not.
+create or replace function devart_private.has_foreign_object(
+    p_call devart.model_calls, p_digests jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.provider_objects o
+        where o.digest = any (array(select jsonb_array_elements_text(p_digests)::uuid))
+        group by o.digest
+        having bool_or(o.owner_id in (
+            p_call.project_id, devart_private.member_scope_id(p_call.project_id, p_call.user_id))
+        ) is not true);
+end
+$$;
+
+-- Forgets up to p_limit objects, long after providers have deleted their responses.
+create or replace function devart_private.forget_provider_objects(p_limit int)
+returns int language sql
+set search_path = pg_catalog, pg_temp as $$
+    with gone as (
+        delete from devart_private.provider_objects p where p.ctid = any (array(
+            select o.ctid from devart_private.provider_objects o
+            where o.created_at < now() - interval '400 days'
+            order by o.created_at limit p_limit for update skip locked))
+        returning 1
+    )
+    select count(*)::int from gone
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/376_other_models.sql ----
+
+begin;
+-- Models that a provider calls within a request to another: advisors and server-side fallbacks.
+-- Requests and responses use the provider's names for them.
+
+-- The models that serve this name of a provider: exact ones, or else the longest pattern.
+create or replace function devart_private.models_with_upstream(p_provider text, p_name text)
+returns setof devart.service_registry language plpgsql stable rows 2
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    select s.* from devart.model_deployments d join devart.service_registry s on s.id = d.model_id
+    where d.provider = p_provider and (
+        devart_private.matches_model_pattern(p_name, d.upstream)
+        or (devart_private.catalog_entry(p_provider, d.upstream)).model
+            = (devart_private.catalog_entry(p_provider, p_name)).model)
+    order by case when strpos(d.upstream, '*') > 0 then char_length(d.upstream) end desc
+    fetch first 1 row with ties;
+end
+$$;
+
+-- Why the caller may not use one of p_names, or null. p_allowed: the models of its key.
+create or replace function devart_private.other_model_refusal(
+    p_project_id uuid, p_allowed text[], p_provider text, p_names jsonb
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select format('the request also names the model %s, which %s', n.name, r.reason)
+        from jsonb_array_elements_text(p_names) as n (name)
+        cross join lateral (
+            select case
+                when not devart_private.is_listed(n.name, p_allowed) and bool_or(
+                    devart_private.is_listed(s.name, p_allowed)) is not true
+                    then 'this key may not call'
+                when not bool_or(devart_private.serves(s, p_project_id))
+                    then 'this project may not call'
+                when not bool_or(s.status <> 'DISABLED'
+                    and devart_private.limit_room(devart_private.limit_of(s)) + s.held_usd > 0
+                    and not exists (
+                        select from devart.stops p where p.scope = 'service' and p.scope_id = s.id))
+                    then 'is disabled, paused or over budget' end
+            from devart_private.models_with_upstream(p_provider, n.name) s) as r (reason)
+        where r.reason is not null limit 1);
+end
+$$;
+
+-- What tokens of such a model cost, at its own prices or the catalog's. Null if it has neither.
+create or replace function devart_private.other_model_cost(
+    p_provider text, p_name text, p_tokens jsonb
+)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_input constant bigint := (
+        select least(sum(u.value::numeric), 1e15) from jsonb_each(p_tokens - 'output_token') u);
+    v_entry devart.model_catalog := devart_private.catalog_entry(p_provider, p_name);
+    v_prices jsonb;
+begin
+    select devart_private.model_call_prices(s.id, p_name) into v_prices
+    from devart_private.models_with_upstream(p_provider, p_name) s
+    order by s.name = p_name desc, s.id limit 1;
+    if v_prices -> 'input_token' is null then
+        select jsonb_object_agg(
+            l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+        into v_prices
+        from devart_private.listed_prices(case when v_entry.model is null
+            then devart_private.catalog_entry(null, p_name) else v_entry end) l
+        where l.usd is not null;
+    end if;
+    return (
+        select sum(u.value::numeric * devart_private.token_price(v_prices, u.key, v_input))
+        from jsonb_each(p_tokens) u);
+end
+$$;
+
+-- Adds the cost of other models to a call's usage, as the unit other_models_usd. Tokens without a
+-- price become the unit other_model_token. p_used: an array of model and tokens.
+create or replace function devart_private.add_other_models(
+    p_call devart.model_calls, p_usage jsonb, p_used jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.holds h set prices = h.prices || '{"other_models_usd": 1}' where h.id = p_call.id;
+    return p_usage || (
+        select jsonb_strip_nulls(jsonb_build_object(
+            'other_models_usd', trim_scale(round(sum(c.usd), 12)),
+            'other_model_token', sum(t.count) filter (where c.usd is null)))
+        from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
+            devart_private.other_model_cost(p_call.provider, u.model, u.tokens) as c (usd),
+            lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/377_call_limits.sql ----
+
+begin;
+-- A project's limit on the paid model calls of one task.
+
+-- How many more calls a locked task may make; null without a limit. Each approval adds the limit.
+create or replace function devart_private.calls_left(p_call devart.model_calls)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select p.task_call_limit + (
+                select coalesce(sum((a.detail ->> 'call_limit')::int), 0) from devart.approvals a
+                where a.subject = 'budget' and a.subject_id = p_call.task_id
+                  and a.status = 'APPROVED'
+            ) - (
+                select count(*) from devart.model_calls c
+                where c.task_id = p_call.task_id and c.attempt > 0
+                  and (c.outcome = 'running' or c.cost_usd > 0))
+        from devart.projects p where p.id = p_call.project_id and p.task_call_limit is not null);
+end
+$$;
+
+-- Refuses the call, and makes its task wait for an approval as if it were over budget.
+create or replace function devart_private.refuse_over_call_limit(p_call devart.model_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_refusal jsonb := (
+        select jsonb_build_object(
+            'code', 'call_limit', 'call_limit', p.task_call_limit, 'scope', 'task',
+            'scope_id', p_call.service_id, 'needed_usd', 0, 'reason',
+            format('the task has reached its limit on paid model calls (%s)', p.task_call_limit))
+        from devart.projects p where p.id = p_call.project_id);
+begin
+    perform devart_private.record_unsent_call(p_call, 'refused', v_refusal ->> 'reason');
+    v_refusal := devart_private.wait_for_budget(
+        p_call.task_id, p_call.agent_id, p_call.service_id, null, v_refusal);
+    update devart_private.budget_waits w set only_people = true where w.task_id = p_call.task_id;
+    return v_refusal || '{"verdict": "refused"}';
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/378_deployment_routing.sql ----
 
 begin;
@@ -20789,6 +21535,23 @@ commit;
 begin;
 -- Prices of models: finding them in the catalog, copying them, and keeping them up to date.
 
+-- The catalog's providers for a provider of the gateway. A suffix such as _eu is ignored.
+create or replace function devart_private.catalog_providers(p_provider text)
+returns text[] language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_vendor constant text := split_part(p_provider, '_', 1);
+begin
+    return case when p_provider is null then '{anthropic,openai}' else p_provider || case
+        when v_vendor = 'azure' then '{azure,anthropic,openai}'
+        when v_vendor in ('gemini', 'vertex', 'vertexai', 'googleai') then '{google}'
+        when v_vendor = 'claude' then '{anthropic}'
+        when v_vendor = 'grok' or p_provider = 'x_ai' then '{xai}'
+        when v_vendor in ('togetherai', 'mistralai', 'fireworksai') then array[left(v_vendor, -2)]
+        else array_remove(array[v_vendor], p_provider) end end;
+end
+$$;
+
 -- The catalog's entry for a model, also under its name without a date or -latest. Without a
 -- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
 create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
@@ -20798,12 +21561,10 @@ declare
     v_names constant text[] := array[
         p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
         -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-        regexp_replace(p_upstream, '-[0-9]{8}$', '-0')];
-    v_providers constant text[] := case
-        when p_provider is null then '{openai,anthropic}'
-        when split_part(p_provider, '_', 1) = 'azure'
-            then array[p_provider, 'azure', 'openai', 'anthropic']
-        else array[p_provider] end;
+        regexp_replace(p_upstream, '-[0-9]{8}$', '-0'),
+        -- Gemini lists its models with this prefix.
+        substring(p_upstream from '^models/(.*)')];
+    v_providers constant text[] := devart_private.catalog_providers(p_provider);
 begin
     return (
         select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
@@ -20846,10 +21607,7 @@ create or replace function devart_private.catalog_matches(p_provider text, p_pat
 returns setof devart.model_catalog language sql stable rows 20
 set search_path = pg_catalog, pg_temp as $$
     select distinct on (c.model) c.* from devart.model_catalog c
-    where (c.provider = p_provider
-           or p_provider is null and c.provider in ('openai', 'anthropic')
-           or split_part(p_provider, '_', 1) = 'azure'
-              and c.provider in ('azure', 'openai', 'anthropic'))
+    where c.provider = any ((select devart_private.catalog_providers(p_provider))::text[])
       and devart_private.matches_model_pattern(c.model, p_pattern)
     order by c.model, c.provider = p_provider desc, c.provider = 'azure' desc
 $$;
@@ -22989,24 +23747,25 @@ $$;
 -- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
 -- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
 -- order. With p_skip_locked, the token of a task that is locked already is not accepted.
-drop function if exists devart_private.gateway_caller(uuid, text, bytea);
+drop function if exists devart_private.gateway_caller(uuid, text, bytea),
+    devart_private.gateway_caller(uuid, text, bytea, boolean);
 create or replace function devart_private.gateway_caller(
     p_task_id uuid, p_key_id text, p_secret bytea, p_skip_locked boolean default false,
     out project_id uuid, out agent_id uuid, out attempt int, out retry_count int, out key_id uuid,
     out user_id uuid, out role devart.app_role, out models text[], out tools text[],
-    out refusal text
+    out refusal text, out customer text
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if p_task_id is not null and p_skip_locked then
-        select t.project_id, t.agent_id, t.attempt, t.retry_count
-        into project_id, agent_id, attempt, retry_count
+        select t.project_id, t.agent_id, t.attempt, t.retry_count, t.customer
+        into project_id, agent_id, attempt, retry_count, customer
         from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update skip locked;
     elsif p_task_id is not null then
-        select t.project_id, t.agent_id, t.attempt, t.retry_count
-        into project_id, agent_id, attempt, retry_count
+        select t.project_id, t.agent_id, t.attempt, t.retry_count, t.customer
+        into project_id, agent_id, attempt, retry_count, customer
         from devart.tasks t where t.id = p_task_id and devart_private.token_opens(t, p_secret)
         for no key update;
     elsif starts_with(p_key_id, 'dvk_') then
@@ -23030,6 +23789,31 @@ begin
           and k.revoked_at is null and coalesce(k.expires_at > now(), true)
           and a.status <> 'DEACTIVATED';
     end if;
+end
+$$;
+
+-- Holds, charges and reports carry a call's customer as a tag that x-devart-tags cannot set.
+create or replace function devart_private.with_customer(p_tags jsonb, p_customer text)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_customer is null then nullif(p_tags, '{}')
+        else coalesce(p_tags, '{}') || jsonb_build_object('devart:customer', p_customer) end;
+end
+$$;
+
+-- Why a caller may not name the customer in p_tags, or null. The other arguments are from
+-- gateway_caller.
+create or replace function devart_private.customer_refusal(
+    p_tags jsonb, p_customer text, p_key_id uuid, p_user_id uuid
+)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_tags ->> 'devart:customer' <> coalesce(p_customer, '')
+            and (p_key_id is null or p_user_id is not null)
+        then 'only an application''s gateway key can send x-devart-customer. A task''s calls have '
+            'the customer that the task was created with' end;
 end
 $$;
 
@@ -23429,7 +24213,7 @@ begin
     select
         ('{' || concat_ws(',',
             devart_private.read_chain(b.day, o.id, b.members),
-            case c.route when 'responses' then '"input":[' else '"messages":[' end
+            case when c.route in ('responses', 'compact') then '"input":[' else '"messages":[' end
                 || devart_private.read_chain(b.day, o.id, b.messages) || ']'
         ) || '}')::json,
         b.response::json, b.known_messages
@@ -23500,7 +24284,8 @@ begin
         where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
         order by o.id limit p_limit));
     get diagnostics v_calls = row_count;
-    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit);
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit)
+        + devart_private.forget_provider_objects(p_limit);
 end
 $$;
 reset role;
@@ -23603,7 +24388,7 @@ $$;
 
 -- reserve_model_call at the call's own prices. That function knows only the service's, so it is
 -- given the numbers of tokens that cost the same at those. A discount is not counted on, since the
--- provider may not grant it.
+-- provider may not grant it. p_call.cost_usd is held in addition, for other models.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -23620,12 +24405,13 @@ declare
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' then
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
         v_input_factor := coalesce(
-            devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+            (devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
+                + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
             / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
         v_output_factor := greatest(1e-9, coalesce(
             devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)
@@ -23706,7 +24492,8 @@ set search_path = pg_catalog, pg_temp as $$
                 union all
                 select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
                 where b.id = any (devart_private.budgets_of(
-                    coalesce(p_call.key_id, p_call.agent_id), p_call.task_id))) l
+                    coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
+                        devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
                 - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
 $$;
@@ -23737,12 +24524,13 @@ declare
 begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn
+        streamed, request_digest, outcome, cost_usd, error, project_id, key_id, user_id, tags, turn,
+        customer
     ) values (
         v_id, p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id,
         p_call.service_id, p_call.model_asked, p_call.model_asked, p_call.route, p_call.streamed,
         p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
-        p_call.user_id, p_call.tags, p_call.turn
+        p_call.user_id, p_call.tags, p_call.turn, p_call.customer
     );
     -- Those of tasks decide about replays.
     if p_call.task_id is null then
@@ -23785,7 +24573,7 @@ begin
             union all
             select b.id, b.budget_usd, b.period from devart.budgets b) l
         where l.id = (v_answer ->> 'scope_id')::uuid), '{}');
-    if v_answer ->> 'scope' in ('project', 'key')
+    if v_answer ->> 'scope' in ('project', 'key', 'customer')
         or v_answer ->> 'scope' = 'user' and p_call.user_id is not null then
         v_answer := v_answer || jsonb_build_object(
             'budget',
@@ -23898,7 +24686,8 @@ $$;
 -- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
 -- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
--- offered, and test_of (the model whose test this is; it needs no key and has no fallback).
+-- offered, ticket (for release_unsent_calls), objects and other_models (that the request names),
+-- and test_of (the model whose test this is; it needs no key and has no fallback).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -23928,6 +24717,7 @@ declare
     v_left int;
     v_over_limit jsonb;
     v_name text;
+    v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
     v_model devart.models;
@@ -23951,7 +24741,8 @@ begin
     v_call.project_id := v_caller.project_id;
     v_call.key_id := v_caller.key_id;
     v_call.user_id := v_caller.user_id;
-    v_call.tags := nullif(p_options -> 'tags', '{}');
+    v_call.tags := devart_private.with_customer(p_options -> 'tags', v_caller.customer);
+    v_call.customer := v_call.tags ->> 'devart:customer';
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -23975,6 +24766,17 @@ begin
     if v_answer is not null then
         return v_answer;
     end if;
+    v_reason := devart_private.customer_refusal(
+        p_options -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id);
+    if v_reason is not null then
+        return jsonb_build_object(
+            'verdict', 'refused', 'code', 'customer_not_allowed', 'reason', v_reason);
+    elsif p_options -> 'objects' <> '[]'
+        and devart_private.has_foreign_object(v_call, p_options -> 'objects') then
+        return jsonb_build_object('verdict', 'refused', 'code', 'object_not_allowed', 'reason',
+            'the request refers to a stored response, conversation or container of another '
+            'project or user');
+    end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
     if v_model.id is null then
@@ -23989,6 +24791,8 @@ begin
     if v_kind is null then
         return jsonb_build_object(
             'verdict', 'refused', 'code', 'provider_not_configured', 'reason', v_model.provider);
+    elsif p_task_id is not null and p_failed = '{}' and devart_private.calls_left(v_call) <= 0 then
+        return devart_private.refuse_over_call_limit(v_call);
     end if;
 
     <<models>>
@@ -24004,6 +24808,19 @@ begin
             exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
                 and v_over_limit ->> 'code' = 'rate_limited';
             v_call.deployment_id := v_deployment.id;
+            if p_options -> 'other_models' <> '[]' then
+                v_reason := devart_private.other_model_refusal(
+                    v_call.project_id, v_caller.models, v_deployment.provider,
+                    p_options -> 'other_models');
+                if v_reason is not null then
+                    return jsonb_build_object(
+                        'verdict', 'refused', 'code', 'model_not_allowed', 'reason', v_reason);
+                end if;
+                select max(devart_private.other_model_cost(v_deployment.provider, n.name,
+                    jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
+                into v_call.cost_usd
+                from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
+            end if;
             v_answer := devart_private.hold_affordable_call(
                 v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                 p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
@@ -24049,12 +24866,13 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn
+        provider, turn, customer, ticket
     ) values (
         (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
         v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
         (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn
+        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn, v_call.customer,
+        (p_options ->> 'ticket')::uuid
     )
     returning * into v_call;
     return v_answer
@@ -24100,12 +24918,12 @@ begin
     end if;
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id
+        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id, customer
     ) values (
         v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
         devart_private.model_id_for(p_model, v_caller.project_id), p_model, p_model, p_route,
         p_streamed, 'refused', 0, p_status_code, left(p_error, 1000), v_caller.project_id,
-        v_caller.key_id, v_caller.user_id
+        v_caller.key_id, v_caller.user_id, v_caller.customer
     );
     perform devart_private.bound_refused_calls(v_id, coalesce(v_caller.agent_id, v_caller.key_id));
 end
@@ -24134,7 +24952,11 @@ begin
           and o.expires_at < clock_timestamp() + v_ttl / 2
         for no key update skip locked));
     return array(
-        select c.id from devart.model_calls c left join devart.tasks t on t.id = c.task_id
+        select c.id from (
+            select m.id, m.task_id, m.project_id from devart.model_calls m
+            union all
+            select o.id, o.task_id, o.project_id from devart.tool_calls o) c
+        left join devart.tasks t on t.id = c.task_id
         where c.id = any (p_ids) and c.task_id is not null
           and (coalesce(t.status = 'CANCELLED', true)
                or exists (
@@ -24221,17 +25043,19 @@ begin
     for v_call in
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
-             status_code, error, first_byte_ms, duration_ms, turn) = (
+             status_code, error, first_byte_ms, duration_ms, turn, prompt_prefix,
+             input_estimate) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
-                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn)
+                r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn),
+                r.prompt_prefix, r.input_estimate
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
-                duration_ms int, reply jsonb))
+                duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -24257,11 +25081,9 @@ end
 $$;
 
 -- Ends calls: settles each hold from its usage, or releases it if that is null, and stores the
--- requests and responses (see store_model_bodies). A result has outcome, reasoning_tokens,
--- estimated, cut_by_cap, status_code, error, first_byte_ms, duration_ms, defer_seconds,
--- retry_after, pin, response_digest, reply, tiers and billed_usd. Returns the costs in US dollars,
--- in the order of p_ids. Calling it again changes nothing; a call that was presumed spent is
--- corrected.
+-- requests and responses (see store_model_bodies). A result is an Ending
+-- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
+-- it again changes nothing; a call that was presumed spent is corrected.
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
     p_parts text[], p_responses text[], p_streams text[]
@@ -24320,9 +25142,20 @@ begin
                     v_call, (v_result ->> 'pin')::uuid, (v_result ->> 'response_digest')::uuid);
             end if;
         end if;
+        if v_result -> 'objects' <> '[]' then
+            perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
+        end if;
+        if v_result -> 'prefixes' <> '[]' then
+            p_usages[v_at] := devart_private.estimate_from_earlier_turn(
+                v_call, p_usages[v_at], v_result -> 'prefixes');
+        end if;
         if v_result -> 'tiers' <> '[]' or v_result ->> 'billed_usd' is not null then
             p_usages[v_at] := devart_private.reprice_model_call(
                 v_call, p_usages[v_at], v_result -> 'tiers', (v_result ->> 'billed_usd')::numeric);
+        end if;
+        if v_result -> 'other_models' <> '[]' and v_result ->> 'billed_usd' is null then
+            p_usages[v_at] := devart_private.add_other_models(
+                v_call, p_usages[v_at], v_result -> 'other_models');
         end if;
         if p_usages[v_at] is null and v_call.id = any (v_open) then
             v_release_ids := v_release_ids || v_call.id;
@@ -24577,7 +25410,9 @@ begin
     with asked as (
         select array_agg((p.call).service_id) as services,
             array_agg((p.call).project_id) as projects, array_agg((p.call).agent_id) as agents,
-            array_agg((p.call).key_id) as keys, array_agg((p.call).task_id) as tasks,
+            array_agg((p.call).key_id) as keys,
+            array_agg(coalesce((p.call).task_id, devart_private.customer_scope_id(
+                (p.call).project_id, (p.call).customer))) as tasks,
             array_agg(p.input_unit) as units, array_agg(p.input_tokens) as inputs,
             array_agg(p.held_output) as outputs, array_agg(p.choices) as choices,
             array_agg(p.held_prices) as prices
@@ -24615,11 +25450,12 @@ begin
         insert into devart.model_calls (
             id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
             streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider, turn)
+            provider, turn, customer, ticket)
         select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
             (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
             (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn
+            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn, (t.c).customer,
+            (t.c).ticket
         from taken t
     )
     select array(select t.place from taken t) into v_places;
@@ -24638,6 +25474,8 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_count constant int := jsonb_array_length(p_requests);
     v_has_limits constant boolean := exists (select from devart_private.rate_limits);
+    v_limits_calls constant boolean :=
+        exists (select from devart.projects p where p.task_call_limit is not null);
     v_verdicts jsonb[] := array_fill(null::jsonb, array[v_count]);
     v_request record;
     v_caller record;
@@ -24661,7 +25499,8 @@ begin
         from rows from (jsonb_to_recordset(p_requests) as (
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
-            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb
+            choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
+            ticket uuid, objects jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -24697,7 +25536,9 @@ begin
         v_call.attempt := v_caller.attempt;
         v_call.retry_count := v_caller.retry_count;
         v_call.task_id := v_request.task_id;
-        v_call.tags := nullif(v_request.tags, '{}');
+        v_call.tags := devart_private.with_customer(v_request.tags, v_caller.customer);
+        v_call.customer := v_call.tags ->> 'devart:customer';
+        v_call.ticket := v_request.ticket;
         v_call.route := v_request.route;
         v_call.streamed := v_request.streamed;
         v_call.request_digest := v_request.digest;
@@ -24709,6 +25550,17 @@ begin
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;
             continue when v_plan.verdict is not null;
+        end if;
+
+        continue when v_request.objects <> '[]'
+            and devart_private.has_foreign_object(v_call, v_request.objects);
+        -- The calls of this batch are not counted yet.
+        continue when v_limits_calls and v_call.task_id is not null
+            and devart_private.calls_left(v_call) <= cardinality(v_plans);
+        if v_call.customer is not null then
+            continue when devart_private.customer_refusal(
+                v_request.tags, v_caller.customer, v_call.key_id, v_call.user_id) is not null;
+            perform devart_private.customer_budget(v_call.project_id, v_call.customer);
         end if;
 
         if not v_is_route_fixed then
@@ -24753,6 +25605,9 @@ begin
             v_plan.limit_ids := devart_private.limits_of_call(v_call);
             v_plan.asked_output := case when v_request.most_output is null then 0
                 else v_plan.held_output::bigint * v_plan.choices end;
+            v_plan.likely_output := case when v_request.most_output is not null then 0
+                else devart_private.likely_output(v_plan.limit_ids, v_model.id, v_plan.held_output)
+                    * v_plan.choices end;
             v_plan.sent_output := devart_private.output_at_deployment(
                 v_call, v_plan.held_output::bigint * v_plan.choices, v_plan.asked_output);
         end if;
@@ -25126,12 +25981,12 @@ begin
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms, project_id, tags, turn, request_changes
+        duration_ms, project_id, tags, customer, turn, request_changes
     ) values (
         p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
         p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
         v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
-        p_call.project_id, p_call.tags,
+        p_call.project_id, p_call.tags, p_call.customer,
         case when v_original.turn ? 'ids' then p_call.turn || jsonb_build_object(
             'ids', v_original.turn -> 'ids', 'calls', v_original.turn -> 'calls') end,
         case when v_original.request_digest <> p_call.request_digest
@@ -26535,13 +27390,16 @@ begin
         end if;
         insert into devart.workflow_runs as r (
             workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
-            forked_from, schedule_id, trust, repository, priority, project_id)
+            forked_from, schedule_id, trust, repository, priority, project_id, customer)
         values (
             p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
             now() + make_interval(secs => v_workflow.timeout_seconds),
             (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
             coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
-            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id)
+            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
+            coalesce(p_as ->> 'customer', (
+                select o.customer from devart.workflow_runs o
+                where o.id = (p_as ->> 'forked_from')::uuid)))
         on conflict (
             coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -26583,8 +27441,10 @@ $$;
 -- Starts a run of a workflow: checks the variables, fills their defaults in and makes the first
 -- tasks. The same idempotency_key from the same caller gives the first run. Returns its id.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
+drop function if exists devart.trigger_workflow(uuid, jsonb, text);
 create or replace function devart.trigger_workflow(
-    workflow_id uuid, variables jsonb default '{}', idempotency_key text default null
+    workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
+    customer text default null
 )
 returns uuid language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -26600,9 +27460,11 @@ begin
             'workflow_id', format('No workflow has the id %s.', trigger_workflow.workflow_id),
             'P0002');
     end if;
+    perform devart_private.check_length('customer', trigger_workflow.customer, 200);
     select * into v_started from devart_private.start_run(
         trigger_workflow.workflow_id, trigger_workflow.variables,
-        trigger_workflow.idempotency_key, devart.my_id());
+        trigger_workflow.idempotency_key, devart.my_id(),
+        jsonb_strip_nulls(jsonb_build_object('customer', trigger_workflow.customer)));
     if v_started.is_new then
         perform devart_private.begin_run(v_started.run);
     end if;
@@ -28653,7 +29515,8 @@ begin
             where i.id = new.subject_id)
         else (select t.project_id from devart.tasks t where t.id = new.subject_id)
     end, new.project_id);
-    if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00' then
+    if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00'
+       and new.detail -> 'approver' is null then
         new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
     end if;
     return new;
@@ -28819,6 +29682,9 @@ begin
     if v_approval.status <> 'PENDING' or v_approval.expires_at <= clock_timestamp() then
         perform devart_private.refuse_argument(
             'approval_id', 'The approval has already been decided or has expired.', '55000');
+    elsif v_approval.detail ? 'approver' then
+        perform devart_private.refuse_argument(
+            'approval_id', 'This request is for the customer. Answer it as a question.', '55000');
     end if;
     execute format(
             'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
@@ -29287,6 +30153,7 @@ begin
         and case
             when p_approval.status <> 'APPROVED' then true
             when p_approval.usable_until <= clock_timestamp() then false
+            when p_approval.detail ? 'approver' then true
             when p_approval.grant_id is null then devart_private.has_votes(p_approval)
             else devart_private.grant_is_in_force(p_approval.grant_id)
         end;
@@ -29448,6 +30315,8 @@ begin
     select a.id from devart.approvals a
     where a.status = find_approvals.status and uuid_send(a.id) < v_before
       and a.project_id = v_project_id
+      -- Users cannot decide a customer's confirmation.
+      and (a.status <> 'PENDING' or a.detail -> 'approver' is null)
     order by uuid_send(a.id) desc limit find_approvals.max_rows;
 end
 $$;
@@ -29552,8 +30421,20 @@ begin
      from devart.approvals p
      where p.project_id = (select devart.current_project())
        and p.status = 'PENDING' and uuid_send(p.id) > uuid_send(p_after)
-       and (p.id = any (v_snoozed)) = p_snoozed
+       and (p.id = any (v_snoozed)) = p_snoozed and p.detail -> 'approver' is null
      order by uuid_send(p.id) limit p_max_rows)
+    union all
+    (select q.id, 'question', (select t.title::text from devart.tasks t where t.id = q.task_id),
+         q.question, q.waiting_since
+     from (
+         select w.question_id as id, w.task_id, w.question, w.waiting_since
+         from devart.task_waits w where w.project_id = (select devart.current_project())
+         union all
+         select p.id, p.subject_id, p.summary, p.created_at from devart.approvals p
+         where p.project_id = (select devart.current_project()) and p.status = 'PENDING'
+           and p.detail ? 'approver') q
+     where q.id > p_after and (q.id = any (v_snoozed)) = p_snoozed
+     order by q.id limit p_max_rows)
     union all
     select t.* from devart_private.troubles(p_after, p_max_rows, v_snoozed, p_snoozed) t
     where t.id > p_after;
@@ -29584,7 +30465,7 @@ drop function if exists devart.inbox(uuid, int, boolean);
 drop function if exists devart.inbox(uuid, int, boolean, text);
 
 -- All that waits for people, the oldest first: at most max_rows (1 to 1000) after an id. kind:
--- approval, or task, run, schedule, stop, starved and stuck, as devart_private.troubles says.
+-- approval, question, or one of those of devart_private.troubles.
 -- title: of the task that an approval is about. votes: for yes. decisions: what the caller can
 -- decide about it; none when they may only look, with the reason as objection. trust: whether
 -- strangers may have written what it is about; null when that is no work. cost_usd: what is asked
@@ -29599,7 +30480,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean
+    lacks_approvers boolean, question json
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -29622,11 +30503,12 @@ begin
         case w.kind
             when 'approval' then devart.approval_trust(a)
             when 'run' then (select r.trust from devart.workflow_runs r where r.id = w.id)
-            else (select k.trust from devart.tasks k where k.id = w.id) end,
+            else (select k.trust from devart.tasks k where k.id = coalesce(q.task_id, w.id)) end,
         devart_private.cost_of_item(w.id, w.kind, a),
         (select s.until from devart_private.snoozes s
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
-        case when o.is_own then not devart_private.can_be_approved(a) else false end
+        case when o.is_own then not devart_private.can_be_approved(a) else false end,
+        case when w.kind = 'question' then devart_private.open_question(q.task_id) end
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l
@@ -29638,6 +30520,13 @@ begin
     left join lateral (
         select d.* from devart_private.objection_to_decide(a, v_person) d where a.id is not null
     ) o on true
+    left join lateral (
+        select k.task_id from devart.task_waits k
+        where w.kind = 'question' and k.project_id = (select devart.current_project())
+          and k.question_id = w.id
+        union all
+        select p.subject_id from devart.approvals p where w.kind = 'question' and p.id = w.id
+    ) q on true
     order by w.id;
 end
 $$;
@@ -30088,7 +30977,14 @@ begin
         perform devart_private.refuse_argument(
             'approval_id', 'The task is no longer waiting for this approval.', '55000');
     end if;
-    if p_substitute is not null then
+    if p_approval.detail ->> 'code' = 'call_limit' then
+        if p_substitute is not null then
+            perform devart_private.refuse_argument(
+                'decision', 'A fallback does not lift the limit on calls. Approve or reject.');
+        end if;
+        perform devart_private.resume_task(v_task_id);
+        return;
+    elsif p_substitute is not null then
         -- Before the money is set aside: an edit voids what was granted before it.
         update devart.tasks t set service_id = p_substitute where t.id = v_task_id;
         v_wait.service_id := p_substitute;
@@ -30128,6 +31024,7 @@ set search_path = pg_catalog, pg_temp as $$
     where a.subject = 'budget' and a.subject_id = p_task_id and a.decision = 'revise'
       and a.detail ->> 'service_id' = p_service_id::text
       and (a.detail ->> 'call_usd')::numeric <= p_needed_usd
+      and (p_needed_usd = 0 or not a.detail ? 'call_limit')
       and devart_private.is_same_life(p_task_id, a.created_at)
     order by a.created_at desc limit 1
 $$;
@@ -30187,6 +31084,7 @@ begin
     select a.* into v_last from devart.approvals a
     where a.subject_id = p_question.subject_id and a.subject = p_question.subject
       and a.key = p_question.key
+      and a.detail -> 'approver' is not distinct from p_question.detail -> 'approver'
     order by a.id desc limit 1;
     if v_last.digest is distinct from p_question.digest or v_last.decision is null then
         return null;
@@ -31039,7 +31937,8 @@ begin
     perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
     v_approval := devart_private.open_approval(approve_budget.approval_id);
     select w.needed_usd into v_least_usd from devart_private.budget_waits w
-    where w.task_id = v_approval.subject_id and v_approval.subject = 'budget';
+    where w.task_id = v_approval.subject_id and v_approval.subject = 'budget'
+      and not v_approval.detail ? 'call_limit';
     if not found then
         perform devart_private.refuse_argument('amount_usd', 'applies only to budget requests');
     elsif coalesce(approve_budget.amount_usd < v_least_usd, true) then
@@ -31177,7 +32076,9 @@ begin
             when p_approval.subject = 'budget' then (
                 select jsonb_build_object(
                     'reason', left(p_approval.detail ->> 'reason', 1000),
-                    'usd', p_approval.detail ->> 'needed_usd', 'service', s.name,
+                    'usd', case when not p_approval.detail ? 'call_limit'
+                        then p_approval.detail ->> 'needed_usd' end,
+                    'service', s.name,
                     'is_whole', devart_private.is_shown_as_it_is(v_task.title, 200)
                         and devart_private.is_shown_as_it_is(s.name, 200))
                 from (select (p_approval.detail ->> 'service_id')::uuid) d (service_id)
@@ -31218,7 +32119,7 @@ end
 $$;
 
 create or replace trigger approvals_after_insert after insert on devart.approvals
-    for each row when (new.status = 'PENDING')
+    for each row when (new.status = 'PENDING' and new.detail -> 'approver' is null)
     execute function devart_private.approvals_after_insert();
 
 -- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
@@ -31262,7 +32163,7 @@ declare
 begin
     -- By its id, which is as old as the row: there is an index.
     select a.* into v_oldest from devart.approvals a
-    where a.status = 'PENDING' order by uuid_send(a.id) limit 1;
+    where a.status = 'PENDING' and a.detail -> 'approver' is null order by uuid_send(a.id) limit 1;
     if not found then
         return 0;
     end if;
@@ -31277,13 +32178,15 @@ begin
         select o.* from devart.projects p
         cross join lateral (
             select a.* from devart.approvals a where a.project_id = p.id and a.status = 'PENDING'
+              and a.detail -> 'approver' is null
             order by uuid_send(a.id) limit 1) o
         where o.created_at <= now() - v_pause
     loop
         perform devart_private.alert('approvals_waiting', 'approvals', jsonb_build_object(
             'waiting', (select count(*) from (
                 select from devart.approvals a
-                where a.project_id = v_oldest.project_id and a.status = 'PENDING' limit 1000) w),
+                where a.project_id = v_oldest.project_id and a.status = 'PENDING'
+                  and a.detail -> 'approver' is null limit 1000) w),
             'oldest_at', v_oldest.created_at, 'subject', v_oldest.subject,
             'title', (select t.title from devart.tasks t where t.id = v_oldest.subject_id),
             'is_from_outside', devart.approval_trust(v_oldest) = 'external'), v_oldest.project_id);
@@ -31706,6 +32609,22 @@ begin
 end
 $$;
 
+create or replace function devart_private.reject_tool_call(
+    p_call devart.tool_calls, p_approval devart.approvals
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.approval_id := p_approval.id;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
+        case p_approval.decision
+            when 'expire' then 'The tool %s did not run: the approval request expired.'
+            when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
+            else 'The tool %s did not run. The approver rejected the call: %s' end,
+        p_call.tool, p_approval.note));
+end
+$$;
+
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
 -- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
 -- needs approval. p_options: as for decide_tool_call.
@@ -31747,13 +32666,7 @@ begin
         end if;
     end if;
     if v_approval.status <> 'APPROVED' then
-        p_call.approval_id := v_approval.id;
-        return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
-            case v_approval.decision
-                when 'expire' then 'The tool %s did not run: the approval request expired.'
-                when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
-                else 'The tool %s did not run. The approver rejected the call: %s' end,
-            p_call.tool, v_approval.note));
+        return devart_private.reject_tool_call(p_call, v_approval);
     end if;
     if v_approval.id is null or v_approval.consumed_at is not null then
         if not v_is_needed then
@@ -31931,7 +32844,7 @@ begin
         p_call.effect := 'once';
         update devart.approvals a
         set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
-        where a.id = p_call.approval_id;
+        where a.id in (p_call.approval_id, (p_decision ->> 'confirmation_id')::uuid);
     end if;
     if p_call.task_id is not null then
         perform devart_private.write_tool_step(p_call, 'RUNNING');
@@ -31978,15 +32891,17 @@ $$;
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null
+    replayed_steps text[] default null, approver text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int
+    task_occurrence int, streamed boolean
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -32008,6 +32923,9 @@ begin
         perform devart_private.refuse_argument('effect', 'must be pure, idempotent or once');
     elsif approval is null then
         perform devart_private.refuse_argument('approval', 'must be true or false');
+    elsif approver <> 'customer' or approver is not null and not approval then
+        perform devart_private.refuse_argument(
+            'approver', 'must be customer, and requires approval');
     elsif wait not between 0 and 86400 then
         perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
     elsif not replay and (approval or effect = 'once') then
@@ -32033,8 +32951,12 @@ begin
     end if;
     v_call.effect := case when approval then 'once' else effect end;
 
-    v_decision := devart_private.decide_tool_call(v_call, approval, jsonb_build_object(
-        'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    v_decision := devart_private.decide_tool_call(
+        v_call, approval and approver is null,
+        jsonb_build_object('replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+    if approver is not null then
+        v_decision := devart_private.require_confirmation(v_call, v_decision);
+    end if;
     if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
@@ -32048,7 +32970,9 @@ begin
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
     end if;
-    return query select d.*, v_call.occurrence from jsonb_to_record(v_decision)
+    return query select d.*, v_call.occurrence,
+        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
+    from jsonb_to_record(v_decision)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
 $$;
@@ -32159,6 +33083,31 @@ begin
 end
 $$;
 
+-- Records a refusal, bounded so that a client in a loop cannot fill the disk: without large
+-- arguments, and only the latest 1,000 of a task, agent or key.
+create or replace function devart_private.refuse_server_call(
+    p_call devart.tool_calls, p_reason text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if octet_length(p_call.arguments) > 8192 then
+        p_call.arguments := null;
+    end if;
+    delete from devart.tool_calls c where c.id = any (array(
+        select l.id from devart.tool_calls l
+        where l.id = any (array(
+            select o.id from devart.tool_calls o
+            where o.outcome = 'refused' and coalesce(o.task_id, o.agent_id, o.key_id)
+                = coalesce(p_call.task_id, p_call.agent_id, p_call.key_id)
+            order by o.id desc offset 999 limit 10))
+        for update skip locked));
+    return devart_private.record_tool_call(
+        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
+        format('The tool %s did not run: %s', p_call.tool, p_reason));
+end
+$$;
+
 -- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
 drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
 create or replace function devart_private.pay_for_tool_call(
@@ -32179,9 +33128,8 @@ begin
         if p_may_wait and devart_private.is_brief_refusal(v_hold) then
             return '{"verdict": "wait_for_limit"}';
         end if;
-        return devart_private.record_tool_call(p_call, 'refused', 'refused', format(
-            'The tool %s did not run: %s. Retry in %s s.', p_call.tool, v_hold ->> 'reason',
-            v_hold ->> 'retry_after'));
+        return devart_private.refuse_server_call(
+            p_call, format('%s. Retry in %s s.', v_hold ->> 'reason', v_hold ->> 'retry_after'));
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
@@ -32194,9 +33142,7 @@ begin
         where w.task_id = p_call.task_id and s.id = p_service_id
           and s.substitute_service_id is not null;
     end if;
-    return devart_private.record_tool_call(
-        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
-        format('The tool %s did not run: %s', p_call.tool, v_hold ->> 'reason'));
+    return devart_private.refuse_server_call(p_call, v_hold ->> 'reason');
 end
 $$;
 
@@ -32236,7 +33182,7 @@ begin
     v_call.project_id := v_caller.project_id;
     v_call.key_id := v_caller.key_id;
     v_call.user_id := v_caller.user_id;
-    v_call.tags := nullif(p_state -> 'tags', '{}');
+    v_call.tags := devart_private.with_customer(p_state -> 'tags', v_caller.customer);
     v_call.task_id := p_task_id;
     v_call.attempt := v_caller.attempt;
     v_call.retry_count := v_caller.retry_count;
@@ -32256,6 +33202,8 @@ begin
     v_problem := coalesce(
         devart_private.archive_refusal(v_call.project_id, v_call.agent_id) || '.',
         v_caller.refusal || '.', v_problem,
+        devart_private.customer_refusal(
+            p_state -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id) || '.',
         devart_private.key_tool_refusal(
             v_caller.tools, v_caller.role, p_server || '/' || p_tool, v_tool.effect));
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
@@ -32266,8 +33214,7 @@ begin
         end if;
     end if;
     if v_problem is not null then
-        return devart_private.record_tool_call(v_call, 'refused', 'refused',
-            format('The tool %s did not run: %s', v_call.tool, v_problem));
+        return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
     if p_task_id is not null then
@@ -32580,6 +33527,16 @@ begin
         where w.requests + p_calls > p_limit.requests_per_minute
            or w.tokens + p_tokens > p_limit.tokens_per_minute
         order by w.counted_until desc limit 1;
+        if v_measure = 'tokens_per_minute' then
+            -- If only guessed output is in the way, there may be room as soon as those calls end.
+            select case when sum(u.tokens) + p_tokens <= p_limit.tokens_per_minute + (
+                    select sum(c.likely_output) from devart_private.rate_limit_calls c
+                    where c.limit_id = p_limit.id and c.counted_until > v_now)
+                then v_now + interval '1 second' else v_until end
+            into v_until
+            from devart_private.rate_limit_usage u
+            where u.limit_id = p_limit.id and u.counted_until > v_now;
+        end if;
     end if;
     if v_measure is null then
         if p_limit.calls_in_flight is null
@@ -32657,9 +33614,12 @@ $$;
 
 -- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
 -- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
--- that a deployment counts even if the reply is shorter.
+-- that a deployment counts even if the reply is shorter. p_likely_output: tokens that a caller's
+-- limits count in addition while the call runs, but need no room for.
+drop function if exists devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint);
 create or replace function devart_private.count_limited_call(
-    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint
+    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint,
+    p_likely_output bigint default 0
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -32677,13 +33637,17 @@ begin
         return v_refusal;
     end if;
     for v_limit in
-        select l.id, case l.scope when 'deployment' then p_sent_tokens else p_tokens end as tokens,
+        select l.id,
+            case l.scope when 'deployment' then p_sent_tokens else p_tokens + p_likely_output end
+                as tokens,
+            case l.scope when 'deployment' then 0 else p_likely_output end as likely_output,
             case l.scope when 'deployment' then p_least_output else 0 end as least_output
         from devart_private.rate_limits l where l.id = any (v_locked)
     loop
         v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
         insert into devart_private.rate_limit_calls
-        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output);
+        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output,
+            v_limit.likely_output);
     end loop;
     return null;
 end
@@ -32780,6 +33744,27 @@ begin
 end
 $$;
 
+-- The output that token limits count for a running call without a cap: the model's recent average,
+-- from 1,024 tokens to p_most.
+create or replace function devart_private.likely_output(
+    p_limit_ids uuid[], p_model_id uuid, p_most int
+)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart_private.rate_limits l
+    where l.id = any (p_limit_ids) and l.scope <> 'deployment' and l.tokens_per_minute is not null;
+    if not found then
+        return 0;
+    end if;
+    return (
+        select least(greatest(avg((r.usage -> 'output_token')::numeric), 1024), p_most)
+        from (
+            select c.usage from devart.model_calls c
+            where c.service_id = p_model_id order by c.id desc limit 100) r);
+end
+$$;
+
 -- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
 -- otherwise the client's.
 create or replace function devart_private.output_at_deployment(
@@ -32832,7 +33817,10 @@ begin
         -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
         v_refusal := devart_private.count_limited_call(
             v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
-            case p_call.route when 'messages' then 0 else v_output end);
+            case p_call.route when 'messages' then 0 else v_output end,
+            case when p_asked_output is null
+                then devart_private.likely_output(v_ids, p_model.id, p_most) * p_choices
+                else 0 end);
         if v_refusal is not null then
             raise sqlstate 'DV429';
         end if;
@@ -32959,7 +33947,8 @@ end
 $$;
 
 -- For report_task_failure (pg_devart/src/tasks/fail.rs). If a request of the current attempt is
--- still refused, schedules the task for when there is room and returns it.
+-- still refused, schedules the task for when there is room and returns it. After 20 such attempts
+-- a failure is an ordinary one, so the task uses its retries and then appears in the inbox.
 create or replace function devart_private.requeue_rate_limited(p_task_id uuid)
 returns setof devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -32972,6 +33961,11 @@ begin
       and r.attempt = (select t.attempt from devart.tasks t where t.id = p_task_id)
     order by r.retry_at desc limit 1;
     if not found then
+        return;
+    elsif (
+        select count(distinct r.attempt) > 20 from devart_private.rate_limited_requests r
+        where r.task_id = p_task_id and devart_private.is_same_life(p_task_id, r.refused_at)
+    ) then
         return;
     end if;
     -- A direct change to SCHEDULED would be recorded as a failed attempt.
@@ -32998,17 +33992,22 @@ begin;
 -- does not take are decided one by one.
 
 -- What each call counts against each of its limits, as in count_limited_call.
-create or replace function devart_private.planned_usage(p_plans devart_private.planned_call[])
-returns table (limit_id uuid, call_id uuid, tokens bigint, least_output bigint)
+drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
+create function devart_private.planned_usage(p_plans devart_private.planned_call[])
+returns table (
+    limit_id uuid, call_id uuid, tokens bigint, least_output bigint, likely_output bigint
+)
 language plpgsql immutable rows 10
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
     select l.id, (p.call).id,
         p.input_tokens
-            + case l.id when (p.call).deployment_id then p.sent_output else p.asked_output end,
+            + case l.id when (p.call).deployment_id then p.sent_output
+                else p.asked_output + p.likely_output end,
         case when l.id = (p.call).deployment_id and (p.call).route <> 'messages'
-            then p.sent_output else 0 end
+            then p.sent_output else 0 end,
+        case l.id when (p.call).deployment_id then 0 else p.likely_output end
     from unnest(p_plans) p, unnest(p.limit_ids) as l (id);
 end
 $$;
@@ -33061,7 +34060,7 @@ begin
         from usage u group by u.limit_id
     )
     insert into devart_private.rate_limit_calls
-    select u.limit_id, u.call_id, c.until, u.tokens, u.least_output
+    select u.limit_id, u.call_id, c.until, u.tokens, u.least_output, u.likely_output
     from usage u join counted c using (limit_id);
     perform devart_private.forget_rate_limited(
         (p.call).task_id, (p.call).attempt, (p.call).request_digest)
@@ -33528,6 +34527,9 @@ declare
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
+    if p_decision ? 'approver' then
+        v_request := devart_private.for_customer(v_request);
+    end if;
     if v_runs = '{}' then
         return v_request;
     end if;
@@ -33551,7 +34553,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and a.key = coalesce(p_key, a.key);
+      and (p_key is null or a.key in (p_key, p_key || ':customer'));
 end
 $$;
 
@@ -33600,7 +34602,7 @@ begin
     -- A task has one pending request at a time: this call's, or that of a parallel call.
     select a.* into v_request from devart.approvals a
     where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key = v_key or (a.detail -> 'attempt')::int = p_call.attempt)
+      and (a.key in (v_key, v_key || ':customer') or (a.detail -> 'attempt')::int = p_call.attempt)
       and devart_private.is_same_life(p_call.task_id, a.created_at);
     if found then
         v_until := v_request.detail ->> 'waits_until';
@@ -33802,7 +34804,11 @@ begin
         'task', json_build_object(
             'id', v_task.id, 'title', v_task.title, 'description', v_task.description,
             'payload', v_task.payload, 'status', v_task.status, 'result', v_task.result,
-            'required_capabilities', v_task.required_capabilities),
+            'required_capabilities', v_task.required_capabilities, 'customer', v_task.customer,
+            'conversation', v_task.conversation),
+        'history', array(
+            select to_jsonb(e) - 'turn' from devart_private.earlier_turns(v_task.id, null, null) e),
+        'files', devart_private.files_of(v_task.id, 'input'),
         'model_calls', v_calls,
         'tool_calls', array(
             select json_build_object(
@@ -34102,6 +35108,1152 @@ set search_path = pg_catalog, pg_temp as $$
         format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
         order by x.attempt)
     from explained x where x.cause is not null
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/480_customers.sql ----
+
+begin;
+-- The customer and the conversation of a task.
+
+-- Errors: 22023.
+create or replace function devart_private.assign_customer()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_inherited text;
+begin
+    perform devart_private.check_length('customer', new.customer, 200);
+    if new.workflow_run_id is not null then
+        select r.customer into v_inherited from devart.workflow_runs r
+        where r.id = new.workflow_run_id;
+    elsif new.parent_task_id is not null then
+        select t.customer into v_inherited from devart.tasks t where t.id = new.parent_task_id;
+    end if;
+    -- The policies refuse a parent that the caller cannot see, without revealing its customer.
+    if new.customer <> v_inherited and devart_private.may_see_task(new.parent_task_id) then
+        perform devart_private.refuse_argument('customer', 'must be that of the parent task');
+    end if;
+    new.customer := coalesce(v_inherited, new.customer);
+    if new.conversation is not null then
+        perform devart_private.check_length('conversation', new.conversation, 200);
+        if num_nonnulls(new.parent_task_id, new.concurrency_key, new.concurrency_limit) > 0 then
+            perform devart_private.refuse_argument('conversation',
+                'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
+        end if;
+        new.concurrency_key := devart_private.conversation_key(new.conversation);
+    end if;
+    return new;
+end
+$$;
+-- By its name it runs before tasks_before_insert, which reads the concurrency key.
+create or replace trigger tasks_assign_customer before insert on devart.tasks
+    for each row when (
+        num_nonnulls(new.customer, new.conversation, new.parent_task_id, new.workflow_run_id) > 0)
+    execute function devart_private.assign_customer();
+
+-- Errors: those of add_turn, 55000 for a change.
+create or replace function devart_private.record_customer()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if tg_op = 'UPDATE' then
+        if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
+            perform devart_private.refuse_argument(
+                'customer', 'and conversation cannot be changed', '55000');
+        end if;
+        return new;
+    end if;
+    if new.customer is not null then
+        insert into devart_private.customer_tasks (task_id, project_id, customer)
+        values (new.id, new.project_id, new.customer);
+    end if;
+    if new.conversation is not null then
+        perform devart_private.add_turn(new);
+    end if;
+    return null;
+end
+$$;
+create or replace trigger tasks_record_customer after insert on devart.tasks
+    for each row when (coalesce(new.customer, new.conversation) is not null)
+    execute function devart_private.record_customer();
+create or replace trigger tasks_keep_customer before update of customer, conversation
+    on devart.tasks for each row execute function devart_private.record_customer();
+
+-- For find_tasks: the query for the newest tasks of a conversation, or else of a customer.
+create or replace function devart_private.newest_tasks_of_customer(
+    p_customer text, p_conversation text, p_condition text, p_before uuid, p_rows int
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return format(
+        '(select c.task_id from %s and (select %s from devart.tasks t where t.id = c.task_id) %s
+          order by c.task_id desc limit %s)',
+        case when p_conversation is null
+            then format(
+                'devart_private.customer_tasks c where c.project_id = %L and c.customer = %L',
+                devart.current_project(), p_customer)
+            else format(
+                'devart_private.conversation_turns c where c.key_id = %L and not c.is_copy',
+                devart_private.concurrency_key_id(
+                    devart.current_project(), devart_private.conversation_key(p_conversation))) end,
+        p_condition, 'and c.task_id < ' || quote_literal(p_before), p_rows);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/481_conversations.sql ----
+
+begin;
+-- Conversations. Their turns share a concurrency key, which offers only the first unfinished one.
+
+create or replace function devart_private.conversation_key(p_conversation text)
+returns text language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select 'conversation:'
+        || left(encode(sha256(convert_to('devart ' || p_conversation, 'UTF8')), 'hex'), 32)
+$$;
+
+-- Concurrent turns compete for the next number. Errors: 22023 another customer's conversation.
+create or replace function devart_private.add_turn(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key_id uuid := devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key);
+    v_last record;
+begin
+    loop
+        select c.turn, (select t.customer from devart.tasks t where t.id = c.task_id) into v_last
+        from devart_private.conversation_turns c
+        where c.key_id = v_key_id and not c.is_copy order by c.turn desc limit 1;
+        if found and v_last.customer is distinct from p_task.customer then
+            perform devart_private.refuse_argument('conversation',
+                'belongs to another customer: all its turns must name the same customer');
+        end if;
+        insert into devart_private.conversation_turns (task_id, key_id, turn)
+        values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1)
+        on conflict (key_id, turn) where not is_copy do nothing;
+        exit when found;
+    end loop;
+end
+$$;
+
+-- The first unfinished turn. Null if there is none, or if the key is not a conversation's.
+create or replace function devart_private.current_turn(p_key_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select c.task_id from devart_private.conversation_turns c
+        where c.key_id = p_key_id and not c.is_copy
+          and (select t.status from devart.tasks t where t.id = c.task_id)
+              not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        order by c.turn limit 1);
+end
+$$;
+
+-- offer_slots for a conversation. After a retry of an earlier turn, a later one may be running or
+-- on offer.
+create or replace function devart_private.offer_turn(p_key_id uuid, p_task_id uuid)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_other devart_private.key_queue;
+begin
+    for v_other in
+        select q.* from devart_private.key_queue q
+        where not q.is_parked and q.key_id = p_key_id and not q.is_passed
+    loop
+        if v_other.task_id = p_task_id or v_other.lane_id = 0
+           or not devart_private.set_parked(v_other.task_id, true) then
+            return 0;
+        end if;
+    end loop;
+    perform from devart_private.key_queue q
+    where q.task_id = p_task_id and q.is_parked and q.stop_id is null;
+    return (found and devart_private.set_parked(p_task_id, false))::int;
+end
+$$;
+
+-- What devart.why says of a queued turn that is not the current one.
+create or replace function devart_private.why_later_turn(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'why', 'Waiting for an earlier turn of its conversation to finish.',
+        'until', null, 'starved_since', null,
+        'movers', case when devart_private.may_see_task(t.id) then jsonb_build_array(
+            jsonb_build_object('kind', 'task', 'id', t.id, 'name', t.title, 'status', t.status))
+            else '[]' end)
+    from devart.tasks t
+    where p_task.status = 'TODO' and t.id <> p_task.id and t.id = (
+        select devart_private.current_turn(
+            devart_private.concurrency_key_id(p_task.project_id, p_task.concurrency_key)))
+$$;
+
+-- Whether the calling agent is running a later turn of this task's conversation.
+create or replace function devart_private.is_in_my_history(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.conversation_turns e, devart_private.conversation_turns m
+        where e.task_id = p_task_id and not e.is_copy and m.key_id = e.key_id and m.turn > e.turn
+          and m.task_id = any (array(select devart.my_tasks_in_progress())));
+end
+$$;
+
+-- The history that the task has read, newest first.
+create or replace function devart_private.earlier_turns(p_task_id uuid, p_before bigint, p_rows int)
+returns table (
+    turn bigint, task_id uuid, title text, description text, payload jsonb, result jsonb,
+    files jsonb
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own devart_private.conversation_turns := (
+        select c from devart_private.conversation_turns c where c.task_id = p_task_id);
+begin
+    return query
+    select c.turn, t.id, t.title::text, t.description::text, devart.readable_json(t.payload),
+        devart.readable_json(t.result), devart_private.files_of(t.id, null)
+    from devart_private.conversation_turns c
+    cross join lateral (select k.* from devart.tasks k where k.id = c.task_id offset 0) t
+    where c.key_id = v_own.key_id and not c.is_copy and c.turn < least(v_own.turn, p_before)
+      and t.status = 'DONE' and t.finished_at <= v_own.history_at
+    order by c.turn desc limit p_rows;
+end
+$$;
+
+-- Errors: those of lock_lease, 22023 max_rows.
+create or replace function devart.conversation_history(
+    task_id uuid, lease_token uuid, before bigint default null, max_rows int default 50
+)
+returns table (
+    turn bigint, id uuid, title text, description text, payload jsonb, result jsonb, files jsonb
+)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_turn record;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    perform devart_private.check_max_rows(max_rows);
+    update devart_private.conversation_turns c set history_at = clock_timestamp()
+    where c.task_id = task_id and c.history_at is null;
+    for v_turn in select e.* from devart_private.earlier_turns(task_id, before, max_rows) e loop
+        perform devart_private.mark_external(array[task_id], t.repository)
+        from devart.tasks t where t.id = v_turn.task_id and t.trust = 'external';
+        return query select v_turn.turn, v_turn.task_id, v_turn.title, v_turn.description,
+            v_turn.payload, v_turn.result, v_turn.files;
+    end loop;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/482_files.sql ----
+
+begin;
+-- The input and output files of tasks. They are stored in parts, so that neither an upload nor a
+-- download needs the whole file in memory, or a connection while it waits for the client.
+
+create or replace function devart_private.file_json(p_file devart_private.files)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete}'::text[]
+$$;
+
+-- p_kind: null for both.
+create or replace function devart_private.files_of(p_task_id uuid, p_kind text)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select coalesce(jsonb_agg(devart_private.file_json(f) order by f.kind, f.name), '[]')
+        from devart_private.files f
+        where f.task_id = p_task_id and f.is_complete and f.kind = coalesce(p_kind, f.kind));
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_files_of(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    perform devart_private.refuse_argument('files', case
+        when count(*) > count(distinct (f.kind, f.name)) then 'must have different names'
+        else 'A task can have at most 100 files, with 100 MiB in total.' end)
+    from devart_private.files f where f.task_id = p_task_id and f.is_complete
+    having count(*) > least(100, count(distinct (f.kind, f.name))) or sum(f.size) > 100 << 20;
+end
+$$;
+
+-- An empty upload: an output of this task, or without a task an input. Errors: 22023, 53400.
+create or replace function devart_private.begin_upload(p_task_id uuid, p_name text, p_type text)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_kind text := case when p_task_id is null then 'input' else 'output' end;
+    v_upload_id uuid;
+begin
+    if coalesce(octet_length(p_name), 0) not between 1 and 255 then
+        perform devart_private.refuse_argument('name', 'must be 1 to 255 bytes long');
+    elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
+        perform devart_private.refuse_argument('name',
+            'must not contain a backslash, a control character, or an empty, "." or ".." part');
+    elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
+        perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');
+    end if;
+    perform devart_private.check_length('content_type', p_type, 255);
+    perform devart_private.refuse_argument('name', 'You have 4 GiB of uploads that are unfinished '
+        'or belong to no task. They are deleted after an hour.', '53400')
+    from devart_private.files f
+    where (f.task_id is null or not f.is_complete) and f.uploaded_by = devart_private.actor()
+    having sum(f.size) >= 4::bigint << 30;
+    insert into devart_private.files as f (
+        id, task_id, project_id, uploaded_by, kind, name, content_type)
+    values (
+        left(encode(sha256(convert_to(array[v_kind, p_name, p_type]::text, 'UTF8')), 'hex'), 32)
+            ::uuid,
+        p_task_id, devart.current_project(), devart_private.actor(), v_kind, p_name, p_type)
+    returning f.upload_id into v_upload_id;
+    return v_upload_id;
+end
+$$;
+
+-- Errors: those of lock_lease, 22023 an argument or a limit, P0002 upload_id, 42501, 53400.
+create or replace function devart.upload_file(
+    name text, content bytea, content_type text default null, task_id uuid default null,
+    lease_token uuid default null, upload_id uuid default null, more boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_file devart_private.files;
+begin
+    if task_id is not null then
+        perform devart_private.lock_lease(task_id, lease_token);
+    elsif not exists (select from devart.my_tasks_in_progress()) then
+        perform devart_private.require_supervisor('tasks');
+    end if;
+    if content is null then
+        perform devart_private.refuse_argument('content', 'must be given');
+    end if;
+    upload_id := coalesce(upload_id, devart_private.begin_upload(
+        task_id, name, coalesce(content_type, 'application/octet-stream')));
+    update devart_private.files f
+    set size = f.size + octet_length(content), is_complete = more is not true,
+        id = left(encode(sha256(uuid_send(f.id) || sha256(content)), 'hex'), 32)::uuid
+    where f.upload_id = upload_id and not f.is_complete and f.uploaded_by = devart_private.actor()
+      and f.task_id is not distinct from task_id
+    returning f.* into v_file;
+    if not found then
+        perform devart_private.refuse_argument(
+            'upload_id', format('No unfinished upload has the id %s.', upload_id), 'P0002');
+    elsif v_file.size > 25 << 20 then
+        perform devart_private.refuse_argument('content', 'A file must be at most 25 MiB.');
+    end if;
+    insert into devart_private.file_parts (upload_id, start, content)
+    select upload_id, v_file.size - octet_length(content), content where content <> '';
+    if more then
+        return jsonb_build_object('upload_id', upload_id);
+    elsif task_id is not null then
+        delete from devart_private.files f
+        where f.task_id = task_id and f.kind = 'output' and f.name = v_file.name and f.is_complete
+          and f.upload_id <> upload_id;
+        perform devart_private.check_files_of(task_id);
+    end if;
+    return devart_private.file_json(v_file);
+end
+$$;
+
+-- Makes the caller's uploads the input files of a new task. Errors: 22023.
+create or replace function devart_private.attach_files(p_task_id uuid, p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_id uuid;
+begin
+    perform devart_private.check_list('files', p_ids);
+    foreach v_id in array p_ids loop
+        update devart_private.files f set task_id = p_task_id
+        where f.upload_id = (
+            select u.upload_id from devart_private.files u
+            where u.task_id is null and u.id = v_id and u.is_complete
+              and u.uploaded_by = devart_private.actor() and devart_private.in_project(u.project_id)
+            limit 1 for update skip locked);
+        if not found then
+            perform devart_private.refuse_argument('files', format(
+                'You have no unused upload with the id %s. An upload serves one task, within an '
+                'hour.', v_id));
+        end if;
+    end loop;
+    perform devart_private.check_files_of(p_task_id);
+end
+$$;
+
+-- Errors: those of visible_task.
+create or replace function devart.task_files(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.is_in_my_history(task_id) then
+        perform devart_private.visible_task(task_id);
+    end if;
+    return devart_private.files_of(task_id, null);
+end
+$$;
+
+-- The bytes from p_start to the end of their part; none at the end of the file. Errors: P0002.
+create or replace function devart_private.file_part(
+    p_task_id uuid, p_id uuid, p_kind text, p_start bigint
+)
+returns bytea language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_file devart_private.files;
+begin
+    select f.* into v_file from devart_private.files f
+    where f.task_id = p_task_id and f.id = p_id and f.is_complete
+      and f.kind = coalesce(p_kind, f.kind);
+    if not found then
+        perform devart_private.refuse_argument(
+            'file_id', format('The task has no file with the id %s.', p_id), 'P0002');
+    elsif coalesce(p_start, -1) not between 0 and v_file.size then
+        perform devart_private.refuse_argument('start', 'must be from 0 to the size of the file');
+    end if;
+    return coalesce((
+        select substr(p.content, (p_start - p.start)::int + 1) from devart_private.file_parts p
+        where p.upload_id = v_file.upload_id and p.start <= p_start
+        order by p.start desc limit 1), '');
+end
+$$;
+
+-- Errors: those of visible_task, P0002 file_id, 22023 start.
+create or replace function devart.read_task_file(task_id uuid, file_id uuid, start bigint default 0)
+returns bytea language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.is_in_my_history(task_id) then
+        perform devart_private.visible_task(task_id);
+    end if;
+    return devart_private.file_part(task_id, file_id, null, start);
+end
+$$;
+
+create or replace function devart_private.forget_old_uploads(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_count int;
+begin
+    delete from devart_private.files f where f.upload_id = any (array(
+        select o.upload_id from devart_private.files o
+        where (o.task_id is null or not o.is_complete) and o.created_at < now() - interval '1 hour'
+        limit p_limit for update skip locked));
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/483_customer_approvals.sql ----
+
+begin;
+-- A customer's confirmation of a tool call. It is an approval with a key of its own, so it never
+-- replaces one that a user must give.
+
+create or replace function devart_private.for_customer(p_request devart.approvals)
+returns devart.approvals language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_request.key := p_request.key || ':customer';
+    p_request.quorum := 1;
+    p_request.detail := p_request.detail || '{"approver": "customer"}';
+    return p_request;
+end
+$$;
+
+-- Adds the customer's part to p_decision, the verdict on the call if it needed no confirmation.
+-- Users alone decide about a second run, and they decide first about a possible repetition.
+create or replace function devart_private.require_confirmation(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+begin
+    if p_decision ->> 'verdict' not in ('run', 'ask') or p_decision ?| '{effect,repeats}' then
+        return p_decision;
+    end if;
+    v_approval := devart_private.answer_to(
+        devart_private.for_customer(devart_private.tool_approval_request(p_call)));
+    if v_approval.id is null or v_approval.consumed_at is not null then
+        return '{"verdict": "ask", "approver": "customer"}';
+    elsif v_approval.status <> 'APPROVED' then
+        return devart_private.reject_tool_call(p_call, v_approval);
+    end if;
+    return jsonb_build_object('approval_id', v_approval.id, 'confirmation_id', v_approval.id)
+        || p_decision;
+end
+$$;
+
+-- The caller has locked the task, and found the approval open. Errors: 22023.
+create or replace function devart_private.decide_as_customer(p_id uuid, p_answer jsonb, p_by text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_yes boolean := p_answer = 'true';
+    v_approval devart.approvals;
+begin
+    if jsonb_typeof(p_answer) <> 'boolean' then
+        perform devart_private.refuse_argument('answer', 'must be true or false');
+    end if;
+    update devart.approvals a
+    set status = case when v_is_yes then 'APPROVED' else 'REJECTED' end::devart.approval_status,
+        decision = case when v_is_yes then 'approve' else 'reject' end, decided_at = now(),
+        note = case when not v_is_yes then 'The customer declined.' end,
+        usable_until = case when v_is_yes
+            then greatest(a.expires_at, now() + interval '1 hour') end,
+        detail = a.detail || jsonb_build_object('decided_by', p_by)
+    where a.id = p_id returning a.* into v_approval;
+    perform devart_private.wake_with_decision(v_approval);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/484_questions.sql ----
+
+begin;
+-- Questions that a task asks its customer.
+
+-- The extension checks schemas, including the cost of their references and patterns, only as part
+-- of a manifest. That check skips the top-level type. Errors: 22023.
+create or replace function devart_private.check_answer_schema(p_schema jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_schema, 'schema', 32768);
+    if jsonb_typeof(p_schema) <> 'object' then
+        perform devart_private.refuse_argument('schema', 'must be an object');
+    elsif p_schema ? 'type' and devart_private.misfit(jsonb_set(
+        '{"anyOf": [true, {}]}', '{anyOf,1,type}', p_schema -> 'type'), 'null') is not null then
+        perform devart_private.refuse_argument('schema', 'has an unknown type');
+    end if;
+    perform devart_private.check_agent_manifest(jsonb_build_object(
+        'capabilities', '[]'::jsonb, 'image', 'none@sha256:' || repeat('0', 64),
+        'configuration_schema', p_schema));
+exception when invalid_parameter_value then
+    perform devart_private.refuse_argument(
+        'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
+end
+$$;
+
+-- Errors: those of await_event.
+create or replace function devart.ask_question(
+    task_id uuid, lease_token uuid, question text, schema jsonb default null,
+    expires_at timestamptz default now() + interval '1 day', step text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_outcome jsonb;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    perform devart_private.check_length('question', coalesce(question, ''), 10000);
+    step := devart_private.wait_key(step, 'question ' || md5(question), expires_at);
+    v_outcome := devart_private.outcome_of_wait(task_id, step);
+    if v_outcome is null then
+        perform devart_private.check_answer_schema(schema);
+        perform devart_private.commit_calls(task_id);
+        perform devart_private.withdraw_tool_request(task_id, null);
+        perform devart_private.begin_wait(task_id, lease_token, 'time', step, expires_at);
+        update devart.task_waits w
+        set question_id = devart.uuid_v7(), question = question, answer_schema = schema
+        where w.task_id = task_id;
+    end if;
+    return v_outcome;
+end
+$$;
+
+-- The question or confirmation that the customer can answer now. It is json, not jsonb, to keep a
+-- tool's arguments exactly.
+create or replace function devart_private.open_question(p_task_id uuid)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select to_json(q) from (
+            select w.question_id as id, w.task_id, 'question' as kind, w.question as text,
+                w.answer_schema as schema, null as tool, null::json as arguments, w.expires_at
+            from devart.task_waits w where w.task_id = p_task_id and w.question_id is not null
+            union all
+            select a.id, a.subject_id, 'approval', a.summary, '{"type": "boolean"}',
+                a.detail ->> 'tool', (
+                    select c.arguments::json from devart.tool_calls c
+                    where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at
+            from devart.approvals a
+            where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
+              and a.detail ? 'approver' and devart_private.approval_is_current_action(a)
+        ) q limit 1);
+end
+$$;
+
+-- Errors: 22023 the answer does not fit, 55000 the question is not open.
+create or replace function devart_private.record_answer(
+    p_task_id uuid, p_id uuid, p_answer jsonb, p_by text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_wait devart.task_waits;
+    v_approval devart.approvals;
+    v_reason text;
+    v_misfit jsonb;
+begin
+    p_answer := coalesce(p_answer, 'null');
+    perform devart_private.check_json(p_answer, 'answer', 65536);
+    perform from devart.tasks t where t.id = p_task_id for no key update;
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_id and a.subject_id = p_task_id and a.detail ? 'approver' for update;
+    if v_approval.status = 'PENDING' and v_approval.expires_at > clock_timestamp()
+       and devart_private.approval_is_current_action(v_approval) then
+        perform devart_private.decide_as_customer(p_id, p_answer, p_by);
+        return;
+    end if;
+    select w.* into v_wait from devart.task_waits w
+    where w.task_id = p_task_id and w.question_id = p_id;
+    if not found or v_wait.expires_at <= clock_timestamp() then
+        select s.result ->> 'reason' into v_reason from devart.task_steps s
+        where s.task_id = p_task_id and s.effect = 'wait'
+          and s.result ->> 'question_id' = p_id::text;
+        perform devart_private.refuse_argument('question_id', case
+            when v_reason = 'answer' or v_approval.detail ? 'decided_by'
+                then 'The question has already been answered.'
+            when v_reason = 'expired'
+                or least(v_wait.expires_at, v_approval.expires_at) <= clock_timestamp()
+                then 'The question has expired.'
+            else 'The task is not waiting for an answer to this question.' end, '55000');
+    end if;
+    v_misfit := devart_private.misfit(
+        coalesce(v_wait.answer_schema, '{"type": "string"}'), p_answer);
+    if v_misfit is not null then
+        perform devart_private.refuse_argument('answer', format(
+            'The answer%s %s', ' at ' || nullif(ltrim(v_misfit ->> 'path', '.'), ''),
+            v_misfit ->> 'problem'));
+    end if;
+    perform devart_private.wake_task(p_task_id, jsonb_build_object(
+        'reason', 'answer', 'question_id', p_id, 'text', v_wait.question, 'answer', p_answer,
+        'by', p_by, 'at', clock_timestamp()));
+end
+$$;
+
+-- Errors: those of record_answer, P0002 no such task, 42501.
+create or replace function devart.answer_question(task_id uuid, question_id uuid, answer jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.visible_task(task_id);
+    perform devart_private.record_answer(task_id, question_id, answer, devart_private.actor());
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/485_stream_writes.sql ----
+
+begin;
+-- Writing output streams. Each attempt stores all its chunks, and readers are shown one attempt's
+-- (docs/design/applications.md).
+
+-- The chunks that were written inside a step, or inside the original of a replayed tool call.
+create or replace function devart_private.chunks_within(p_task_id uuid, p_scope text)
+returns table (seq bigint, chunk text) language plpgsql stable strict rows 10
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_attempt int;
+begin
+    if not exists (select from devart_private.streams s where s.task_id = p_task_id) then
+        return;
+    end if;
+    select s.attempt into v_attempt from devart.task_steps s
+    where s.task_id = p_task_id and s.key = p_scope;
+    if not found then
+        select o.attempt, o.id into v_attempt, p_scope from devart.tool_calls o
+        where o.id = (
+            select coalesce(c.replay_of, c.id) from devart.tool_calls c
+            where c.task_id = p_task_id and c.id::text = p_scope);
+    end if;
+    return query
+    select c.seq, c.chunk from devart_private.stream_chunks c
+    where c.task_id = p_task_id and c.attempt = v_attempt and c.scopes ? p_scope;
+end
+$$;
+
+create or replace function devart_private.has_streamed(p_task_id uuid, p_scope text)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (select from devart_private.chunks_within(p_task_id, p_scope));
+end
+$$;
+
+-- Locks the stream at an attempt's first write. Null if that attempt has ended meanwhile.
+create or replace function devart_private.begin_stream(p_task_id uuid, p_attempt int)
+returns devart_private.streams language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_stream devart_private.streams;
+begin
+    perform from devart.tasks t where t.id = p_task_id and t.attempt = p_attempt for key share;
+    if not found then
+        return null;
+    end if;
+    insert into devart_private.streams as s (task_id, attempt, shown_attempt, version)
+    values (p_task_id, p_attempt, p_attempt, p_attempt)
+    on conflict (task_id) do update set attempt = p_attempt, items = 0, chunks = 0, bytes = 0
+        where s.attempt < p_attempt;
+    select s.* into v_stream from devart_private.streams s
+    where s.task_id = p_task_id and s.attempt = p_attempt;
+    delete from devart_private.stream_chunks c
+    where c.task_id = p_task_id and c.attempt < p_attempt and c.attempt <> v_stream.shown_attempt
+      and c.scopes is null;
+    return v_stream;
+end
+$$;
+
+-- Appends items to a locked stream. Returns the limit that they exceed, or null.
+create or replace function devart_private.append_chunks(
+    p_stream devart_private.streams, p_items jsonb, p_offset bigint
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_item jsonb;
+    v_chunk text;
+    v_chunks text[];
+    v_rows devart_private.stream_chunks[] := '{}';
+begin
+    -- A repeated request begins with items that are stored already.
+    for v_index in p_stream.items - p_offset .. jsonb_array_length(p_items) - 1 loop
+        v_item := p_items -> v_index;
+        if v_item ? 'replay' then
+            v_chunks := array(
+                select c.chunk
+                from devart_private.chunks_within(p_stream.task_id, v_item ->> 'replay') c
+                order by c.seq);
+        else
+            v_chunks := array[coalesce(v_item ->> 'chunk', 'null')::json::text];
+        end if;
+        p_stream.items := p_stream.items + 1;
+        foreach v_chunk in array v_chunks loop
+            p_stream.chunks := p_stream.chunks + 1;
+            p_stream.bytes := p_stream.bytes + octet_length(v_chunk);
+            if octet_length(v_chunk) > 256 << 10 then
+                return 'A chunk must be at most 256 KiB.';
+            elsif p_stream.bytes > 16 << 20 or p_stream.chunks > 500000 then
+                return 'A task can stream at most 16 MiB and 500,000 chunks.';
+            end if;
+            v_rows := array_append(v_rows, (
+                p_stream.task_id, p_stream.attempt, p_stream.chunks, v_chunk,
+                nullif(v_item -> 'within', '[]'))::devart_private.stream_chunks);
+        end loop;
+    end loop;
+    insert into devart_private.stream_chunks select r.* from unnest(v_rows) r;
+    if p_stream.shown_attempt < p_stream.attempt then
+        perform from unnest(v_rows) r where r.chunk <> (
+            select c.chunk from devart_private.stream_chunks c
+            where c.task_id = r.task_id and c.attempt = p_stream.shown_attempt and c.seq = r.seq);
+        if found then
+            p_stream.version := p_stream.attempt;
+        end if;
+    end if;
+    if p_stream.version = p_stream.attempt or p_stream.chunks >= p_stream.shown_chunks then
+        p_stream.shown_attempt := p_stream.attempt;
+        p_stream.shown_chunks := p_stream.chunks;
+    end if;
+    update devart_private.streams s
+    set items = p_stream.items, chunks = p_stream.chunks, bytes = p_stream.bytes,
+        shown_attempt = p_stream.shown_attempt, shown_chunks = p_stream.shown_chunks,
+        version = p_stream.version
+    where s.task_id = p_stream.task_id;
+    return null;
+end
+$$;
+
+-- It checks leases without locking their tasks, so that a batch delays no heartbeat or completion.
+-- A late write of an earlier attempt is refused by the stream's row. Errors: 22023, 42501.
+create or replace function devart.write_streams(writes jsonb)
+returns table (place bigint, task_id uuid, code text, detail text)
+language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_agent_id uuid := devart.my_agent_id();
+    v_only_task uuid := devart.my_task_id();
+    v_is_operator boolean := not devart_private.is_api_caller();
+    v_write record;
+    v_stream devart_private.streams;
+begin
+    if not v_is_operator and coalesce(v_agent_id, v_only_task) is null then
+        raise exception 'only active agents may do this' using errcode = '42501';
+    end if;
+    perform devart_private.check_json(writes, 'writes', 16 << 20);
+    if jsonb_typeof(writes) is distinct from 'array' or jsonb_array_length(writes) > 1000
+       or exists (
+           select from jsonb_array_elements(writes) w
+           where jsonb_typeof(w -> 'items') is distinct from 'array') then
+        perform devart_private.refuse_argument(
+            'writes', 'must be a list of at most 1000 objects, each with a list of items');
+    end if;
+    for v_write in
+        select w.*, (
+            select t.attempt from devart.tasks t
+            where t.id = w.task_id and t.status::text = 'IN_PROGRESS'
+              and t.lease_token = devart_private.seal_lease_token(w.lease_token)
+              and (v_is_operator or t.agent_id = v_agent_id or t.id = v_only_task))
+        from rows from (jsonb_to_recordset(writes) as (
+            task_id uuid, lease_token uuid, "offset" bigint, items jsonb)) with ordinality w
+        order by w.task_id, w.ordinality
+    loop
+        select s.* into v_stream from devart_private.streams s
+        where s.task_id = v_write.task_id and s.attempt = v_write.attempt for no key update;
+        if not found then
+            v_stream := devart_private.begin_stream(v_write.task_id, v_write.attempt);
+        end if;
+        if v_stream.task_id is null then
+            code := 'lease_lost';
+            detail := 'lease_token is not the current lease of a task of yours';
+        elsif coalesce(v_write.offset, -1) not between 0 and v_stream.items then
+            code := 'invalid_argument';
+            detail := format('offset must be from 0 to %s, the items so far', v_stream.items);
+        else
+            detail := devart_private.append_chunks(v_stream, v_write.items, v_write.offset);
+            code := case when detail is null then 'ok' else 'too_large' end;
+        end if;
+        place := v_write.ordinality;
+        task_id := v_write.task_id;
+        return next;
+    end loop;
+end
+$$;
+
+create or replace function devart_private.delete_stream(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.streams s where s.task_id = p_task_id;
+    if found then
+        delete from devart_private.stream_chunks c where c.task_id = p_task_id;
+    end if;
+end
+$$;
+
+-- Deletes the streams of tasks that ended a day ago, up to about p_chunks chunks. Returns how many.
+create or replace function devart_private.forget_old_streams(p_chunks int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_stream record;
+    v_count int := 0;
+begin
+    for v_stream in
+        select s.task_id, s.shown_chunks, interval '1 day' + (
+            select coalesce(t.finished_at, now()) from devart.tasks t where t.id = s.task_id) as due
+        from devart_private.streams s where s.check_at <= now()
+        order by s.check_at limit 1000 for update skip locked
+    loop
+        if v_stream.due > now() then
+            update devart_private.streams s set check_at = v_stream.due
+            where s.task_id = v_stream.task_id;
+        else
+            perform devart_private.delete_stream(v_stream.task_id);
+            v_count := v_count + 1;
+            p_chunks := p_chunks - v_stream.shown_chunks;
+            exit when p_chunks <= 0;
+        end if;
+    end loop;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/486_task_output.sql ----
+
+begin;
+-- What a task shows its customer: its status, question, result, output files and stream.
+
+create or replace function devart_private.output_of(p_task_id uuid)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select json_build_object(
+            'task_id', t.id, 'status', t.status, 'question', q.question,
+            'waits_for', case when q.question is not null then 'question'
+                when t.status in ('WAITING', 'AWAITING_APPROVAL')
+                    then devart_private.awaited_by(t.id) end,
+            'result', case when t.status = 'DONE' then devart.readable_json(t.result) end,
+            'files', devart_private.files_of(t.id, 'output'))
+        from devart.tasks t, devart_private.open_question(t.id) q (question)
+        where t.id = p_task_id);
+end
+$$;
+
+-- Errors: those of visible_task.
+create or replace function devart.task_output(task_id uuid)
+returns json language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.output_of((devart_private.visible_task(task_id)).id);
+end
+$$;
+
+-- One round for all readers of an API process, which has checked their access. Each passes the
+-- version and the number of the chunks that it has (null if it wants none), and its last state.
+-- Only readers with news get a row: about 64 KiB of chunks, from the start if is_reset, and the
+-- output if the state has changed and no chunks are left. The state of a deleted task is null.
+create or replace function devart_private.poll_streams(
+    p_task_ids uuid[], p_versions bigint[], p_seqs bigint[], p_states text[]
+)
+returns table (
+    place bigint, version bigint, is_reset boolean, chunks text[], state text, output text
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    with readers as materialized (
+        select r.*, t.state as new_state, s.version as new_version, s.attempt, s.length,
+            r.seq > 0 and (r.version <> s.version or r.seq > s.length) as is_reset
+        from unnest(p_task_ids, p_versions, p_seqs, p_states)
+            with ordinality r (task_id, version, seq, state, place)
+        left join lateral (
+            select k.status, concat(k.status, k.attempt, ' ', (
+                select a.id from devart.approvals a
+                where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING')
+            ) as state
+            from devart.tasks k where k.id = r.task_id offset 0) t on true
+        left join lateral (
+            -- The task finished with fewer chunks than an earlier attempt had written.
+            select case when f.is_short then h.attempt else h.version end as version,
+                case when f.is_short then h.attempt else h.shown_attempt end as attempt,
+                case when f.is_short then h.chunks else h.shown_chunks end as length
+            from devart_private.streams h,
+                lateral (select t.status = 'DONE' and h.shown_attempt < h.attempt) f (is_short)
+            where h.task_id = r.task_id and r.seq is not null offset 0) s on true
+    )
+    select r.place, r.new_version, r.is_reset is true, coalesce(c.chunks, '{}'), r.new_state,
+        case when r.new_state <> r.state and (c.last < r.length) is not true
+            then devart_private.output_of(r.task_id)::text end
+    from readers r cross join lateral (
+        select array_agg(n.chunk order by n.seq) as chunks, max(n.seq) as last
+        from (
+            select k.seq, k.chunk, sum(octet_length(k.chunk)) over (order by k.seq) as bytes
+            from devart_private.stream_chunks k
+            where k.task_id = r.task_id and k.attempt = r.attempt
+              and k.seq > case when r.is_reset then 0 else r.seq end
+            order by k.seq limit 1000) n
+        where n.bytes - octet_length(n.chunk) < 64 << 10) c
+    where r.is_reset or r.length > r.seq or r.new_state is distinct from r.state;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/487_access_tokens.sql ----
+
+begin;
+-- Access tokens, with which a customer's browser follows one task. A token is not a JWT and has no
+-- role, so only the functions in this file accept it. It is derived, and nothing is stored.
+
+create or replace function devart_private.access_token(p_task_id uuid, p_expiry bigint)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format('dvb_%s_%s', p_expiry, encode(sha256(k.secret || sha256(
+        'browser'::bytea || k.secret || uuid_send(p_task_id) || int8send(p_expiry))), 'hex'))
+    from devart_private.lease_key k
+$$;
+
+-- Errors: P0002 no such task, 22023 expires_in_seconds, 42501.
+create or replace function devart.create_access_token(
+    task_id uuid, expires_in_seconds int default 900
+)
+returns table (token text, expires_at timestamptz) language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_expiry bigint := ceil(extract(epoch from clock_timestamp())) + expires_in_seconds;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.visible_task(task_id);
+    if coalesce(expires_in_seconds, 0) not between 1 and 86400 then
+        perform devart_private.refuse_argument('expires_in_seconds', 'must be from 1 to 86400');
+    end if;
+    return query select devart_private.access_token(task_id, v_expiry), to_timestamp(v_expiry);
+end
+$$;
+
+-- Returns the seconds for which the token stays valid. Errors: 28000, P0002 the task is deleted.
+create or replace function devart_private.check_access_token(p_task_id uuid, p_token text)
+returns float8 language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_expiry bigint := substring(p_token from '^dvb_([0-9]{1,12})_');
+    v_left float8 := v_expiry - extract(epoch from statement_timestamp());
+begin
+    if p_task_id is null or v_expiry is null or devart.constant_time_equals(
+        convert_to(devart_private.access_token(p_task_id, v_expiry), 'UTF8'),
+        convert_to(p_token, 'UTF8')) is not true
+    then
+        perform devart_private.refuse_argument(
+            'token', 'The access token is invalid, or is for another task.', '28000');
+    elsif v_left <= 0 then
+        perform devart_private.refuse_argument('token_expiry',
+            'The access token has expired. Get a new one from the application.', '28000');
+    elsif not exists (select from devart.tasks t where t.id = p_task_id) then
+        perform devart_private.refuse_argument('task_id', 'The task has been deleted.', 'P0002');
+    end if;
+    return v_left;
+end
+$$;
+
+create or replace function devart_private.output_by_token(p_task_id uuid, p_token text)
+returns json language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.check_access_token(p_task_id, p_token);
+    select devart_private.output_of(p_task_id);
+$$;
+
+create or replace function devart_private.read_file_by_token(
+    p_task_id uuid, p_file_id uuid, p_start bigint, p_token text
+)
+returns bytea language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.check_access_token(p_task_id, p_token);
+    select devart_private.file_part(p_task_id, p_file_id, 'output', p_start);
+$$;
+
+create or replace function devart_private.answer_by_token(
+    p_task_id uuid, p_question_id uuid, p_answer jsonb, p_token text
+)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.check_access_token(p_task_id, p_token);
+    select devart_private.record_answer(p_task_id, p_question_id, p_answer, 'customer');
+$$;
+
+-- Errors: also 55000 the task has ended.
+create or replace function devart_private.cancel_by_token(p_task_id uuid, p_token text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_access_token(p_task_id, p_token);
+    perform devart_private.lock_with_dependents(array[p_task_id], false);
+    update devart.tasks t
+    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = 'Cancelled by the customer.'
+    where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    if not found then
+        perform devart_private.refuse_argument('task_id', 'The task has already ended.', '55000');
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/488_task_content.sql ----
+
+begin;
+-- What this folder adds to creating, copying and deleting a task.
+
+-- The part of create_task that needs the owner's rights. Errors: 22023, 42501.
+create or replace function devart.equip_new_task(task_id uuid, budget_usd numeric, files uuid[])
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not exists (
+        select from devart.tasks t
+        where t.id = task_id and t.created_at = now()
+          and (t.created_by = devart.my_id() or not devart_private.is_api_caller())
+    ) then
+        raise exception 'only the transaction that creates a task may do this'
+            using errcode = '42501';
+    end if;
+    if budget_usd is not null then
+        perform devart_private.give_task_budget(task_id, budget_usd);
+    end if;
+    if cardinality(files) > 0 then
+        perform devart_private.attach_files(task_id, files);
+    end if;
+end
+$$;
+
+-- Gives a fork or a repetition the input files and the history of its original.
+create or replace function devart_private.copy_task_content(p_from uuid, p_to uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_file devart_private.files;
+    v_original uuid;
+begin
+    insert into devart_private.conversation_turns (task_id, key_id, turn, is_copy, history_at)
+    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp())
+    from devart_private.conversation_turns c where c.task_id = p_from;
+    for v_file in
+        select f.* from devart_private.files f
+        where f.task_id = p_from and f.kind = 'input' for key share
+    loop
+        v_original := v_file.upload_id;
+        v_file.upload_id := devart.uuid_v7();
+        v_file.task_id := p_to;
+        insert into devart_private.files values (v_file.*);
+        insert into devart_private.file_parts (upload_id, start, content)
+        select v_file.upload_id, p.start, p.content from devart_private.file_parts p
+        where p.upload_id = v_original;
+    end loop;
+end
+$$;
+
+create or replace function devart_private.delete_task_content(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.customer_tasks c where c.task_id = p_task_id;
+    delete from devart_private.conversation_turns c where c.task_id = p_task_id;
+    delete from devart_private.files f where f.task_id = p_task_id;
+    perform devart_private.delete_stream(p_task_id);
+end
 $$;
 reset role;
 commit;
@@ -36154,7 +38306,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The same rows as devart_private.report_days has them. The user is the owner of the personal key,
--- or the first user among the creators of the task's ancestors and the task.
+-- or the first user among the creators of the task's ancestors and the task. The customer is a tag.
 create or replace function devart_private.report_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -36169,9 +38321,13 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             where t.id = c.task_id and exists (select from auth.users a where a.id = u.id)
             order by u.place limit 1) end, '00000000-0000-0000-0000-000000000000'),
         coalesce(c.key_id, '00000000-0000-0000-0000-000000000000'),
-        coalesce(sha256(convert_to(c.tags::text, 'UTF8')), ''), c.tags,
+        coalesce(sha256(convert_to(g.tags::text, 'UTF8')), ''), g.tags,
         sum(c.amount_usd), count(*) filter (where c.kind = 'settle')
     from devart.charges c
+    cross join lateral (
+        select coalesce(case when c.task_id is not null then (
+            select devart_private.with_customer(c.tags, t.customer) from devart.tasks t
+            where t.id = c.task_id and t.customer is not null) end, c.tags) as tags offset 0) g
     where c.id > p_after and c.id <= p_to and c.kind in ('settle', 'overage', 'adjustment')
       and (p_day is null or (c.created_at at time zone 'UTC')::date = p_day)
       and (p_project_id is null or c.project_id = p_project_id)
@@ -36927,9 +39083,10 @@ commit;
 begin;
 -- Cost reports by project, user, key, model, month and tag.
 
--- groups: any of project, user, key, model, month and day, and one tag:NAME. Columns that are not
--- asked for are null. Grouping by project covers all projects for those who read all costs, unless
--- all_projects is false. Errors: 22023, 42501 all_projects without that right.
+-- groups: any of project, user, key, model, month and day, and either customer or one tag:NAME,
+-- whose value is in the column tag. Columns that are not asked for are null. Grouping by project
+-- covers all projects for those who read all costs, unless all_projects is false.
+-- Errors: 22023, 42501 all_projects without that right.
 create or replace function devart.cost_report(
     groups text[], since date default null, until date default null,
     all_projects boolean default null
@@ -36942,7 +39099,10 @@ language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 declare
     v_none constant uuid := '00000000-0000-0000-0000-000000000000';
-    v_tags constant text[] := array(select g from unnest(groups) g where g like 'tag:_%');
+    v_tags constant text[] := array(
+        select g from unnest(groups) g where g like 'tag:_%' or g = 'customer');
+    v_tag constant text :=
+        case v_tags[1] when 'customer' then 'devart:customer' else substr(v_tags[1], 5) end;
     v_reads_all constant boolean := devart.reads_all_costs();
     v_role constant devart.app_role := devart.get_my_role();
     v_me constant uuid := devart.my_user_id();
@@ -36951,7 +39111,8 @@ begin
     if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
        or groups = '{}' then
         perform devart_private.refuse_argument(
-            'groups', 'must contain only project, user, key, model, month, day and one tag:NAME');
+            'groups',
+            'must contain only project, user, key, model, month, day and one tag:NAME or customer');
     elsif all_projects and not v_reads_all then
         perform devart_private.refuse_argument(
             'all_projects',
@@ -36975,7 +39136,7 @@ begin
             case when 'model' = any (groups) then d.service_id end as service_id,
             case when 'month' = any (groups) then to_char(d.day::timestamp, 'YYYY-MM') end as month,
             case when 'day' = any (groups) then d.day end as day,
-            d.tags ->> substr(v_tags[1], 5) as tag,
+            d.tags ->> v_tag as tag,
             sum(d.calls)::bigint as calls, sum(d.spent_usd) as spent_usd
         from (
             select r.* from devart_private.report_days r
@@ -44691,10 +46852,11 @@ begin;
 create or replace function devart_private.webhook_origin(p_url text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select substring(p_url from '^https?://[^/?]+')
+    select regexp_replace(substring(p_url from '^https?://[^/?]+'), '//.*@', '//')
 $$;
 
--- An endpoint without its secrets. The path of a Slack URL is one.
+-- An endpoint without its secrets. The path of a Slack URL is one, and a user name can be a token.
+-- check_webhook refuses the ellipsis, so a URL that is sent back cannot overwrite them.
 create or replace function devart_private.webhook_json(p_endpoint devart_private.webhook_endpoints)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -44702,7 +46864,7 @@ set search_path = pg_catalog, pg_temp as $$
         'id', p_endpoint.id, 'events', p_endpoint.events, 'format', p_endpoint.format,
         'url', case p_endpoint.format
             when 'slack' then devart_private.webhook_origin(p_endpoint.url) || '/…'
-            else p_endpoint.url end,
+            else regexp_replace(p_endpoint.url, '(?<=^https?://)[^/?]*@', '…@') end,
         'status', case
             when p_endpoint.disabled_reason is not null then 'disabled'
             when p_endpoint.failing_since is not null then 'failing'
@@ -44772,10 +46934,12 @@ declare
     v_event text;
 begin
     if length(p_url) > 2000
-       or p_url !~ '^https?://([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-"$-~]*)?$'
+       or p_url !~ '^https?://([A-Za-z0-9._~%!$&''()*+,;=:-]+@)?'
+           '([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-"$-~]*)?$'
        or substring(devart_private.webhook_origin(p_url) from ':([0-9]{1,5})$')::int > 65535 then
         perform devart_private.refuse_argument('url', 'must be an http:// or https:// URL of at '
-            'most 2000 ASCII characters, without a user name or fragment');
+            'most 2000 ASCII characters, without a fragment, and with special characters in a '
+            'password percent-encoded');
     end if;
     if cardinality(p_events) not between 1 and 50 or array_ndims(p_events) > 1 then
         perform devart_private.refuse_argument('events', 'must list 1 to 50 event types');
@@ -44914,7 +47078,8 @@ set search_path = pg_catalog, pg_temp as $$
     select substr(sha256(convert_to(p_key, 'UTF8')), 1, 8)
 $$;
 
--- The conventions count cached tokens as input tokens, which the ledger does not.
+-- The conventions count cached tokens as input tokens, which the ledger does not. Their newer name
+-- for cache_creation is cache_write, which some versions of Langfuse add to the input again.
 create or replace function devart_private.usage_attributes(p_call devart.model_calls)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -44923,7 +47088,7 @@ set search_path = pg_catalog, pg_temp as $$
             'input_token', 'cached_input_token', 'cache_write_token', 'cache_write_1h_token')),
         'gen_ai.usage.output_tokens', p_call.usage -> 'output_token',
         'gen_ai.usage.cache_read.input_tokens', p_call.usage -> 'cached_input_token',
-        'gen_ai.usage.cache_write.input_tokens', sum(u.value::numeric) filter (
+        'gen_ai.usage.cache_creation.input_tokens', sum(u.value::numeric) filter (
             where u.key in ('cache_write_token', 'cache_write_1h_token')),
         'gen_ai.usage.reasoning.output_tokens', p_call.reasoning_tokens,
         'gen_ai.usage.cost', p_call.cost_usd + 0.0, 'devart.usage.estimated', p_call.estimated)
@@ -44940,10 +47105,9 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object(
             'gen_ai.operation.name', o.operation,
             'gen_ai.provider.name', coalesce(p_call.provider, m.provider, 'unknown'),
-            'gen_ai.request.model', p_call.model_asked,
-            'gen_ai.response.model',
-                case when strpos(m.upstream, '*') > 0 then p_call.model_asked
-                    else coalesce(d.upstream, m.upstream) end,
+            -- Backends look up prices by the requested model, so it is the provider's name.
+            'gen_ai.request.model', coalesce(u.model, p_call.model_asked),
+            'gen_ai.response.model', u.model, 'devart.model', p_call.model_asked,
             'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
             'devart.call.id', p_call.id, 'devart.key.id', p_call.key_id,
             'devart.tags', p_call.tags, 'devart.replayed', p_call.replay_of is not null)
@@ -44953,6 +47117,9 @@ set search_path = pg_catalog, pg_temp as $$
         as o (operation)
     left join devart.models m on m.id = p_call.service_id
     left join devart.model_deployments d on d.id = p_call.deployment_id
+    cross join lateral (
+        select case when strpos(m.upstream, '*') > 0 then p_call.model_asked
+            else coalesce(d.upstream, m.upstream) end) as u (model)
 $$;
 
 -- The stored bodies of a model call. devart.model_call_bodies shows them only to members.
@@ -44982,10 +47149,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object(
             'gen_ai.operation.name', 'execute_tool',
             'gen_ai.tool.name', devart_private.tool_name(p_call), 'gen_ai.tool.call.id', p_call.id,
-            'gen_ai.tool.call.arguments',
-                case when p_with_content then left(p_call.arguments, 100000) end,
-            'gen_ai.tool.call.result',
-                case when p_with_content then left(p_call.result, 100000) end,
+            'gen_ai.tool.call.arguments', case when p_with_content then p_call.arguments end,
+            'gen_ai.tool.call.result', case when p_with_content then p_call.result end,
             'gen_ai.usage.cost', case when p_call.replay_of is null then p_call.cost_usd + 0.0 end,
             'user.id', p_call.user_id, 'devart.outcome', p_call.outcome,
             'devart.approval.id', p_call.approval_id, 'devart.key.id', p_call.key_id,
@@ -45401,13 +47566,18 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
     run_at timestamptz, max_retries int, estimated_cost_usd numeric, depends_on uuid[],
     needs_approval boolean,
     traceparent text, idempotency_key text, timeout_seconds int,
-    concurrency_key text default null, concurrency_limit int default null
+    concurrency_key text default null, concurrency_limit int default null,
+    customer text default null, conversation text default null, budget_usd numeric default null,
+    files uuid[] default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -45421,7 +47591,9 @@ begin
         max_retries => max_retries, estimated_cost_usd => estimated_cost_usd,
         depends_on => depends_on, needs_approval => needs_approval, traceparent => traceparent,
         idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
-        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit);
+        concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
+        customer => customer, conversation => conversation, budget_usd => budget_usd,
+        files => files);
 end
 $$;
 
@@ -46101,6 +48273,8 @@ begin
     when 'model_calls_forgotten' then
         return devart_private.forget_old_model_calls(1000)
             + devart_private.forget_old_tool_calls(1000);
+    when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
+    when 'uploads_forgotten' then return devart_private.forget_old_uploads(20);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
     when 'embedder_recalled' then return devart_private.recall_embedder();
     when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);
@@ -46168,6 +48342,7 @@ declare
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
+        'streams_forgotten', 'uploads_forgotten',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
@@ -47207,10 +49382,10 @@ comment on function devart.create_task is
     'Creates a task and returns its row. Without a priority it inherits its parent''s, or is '
     'MEDIUM. timeout_seconds limits each attempt. The same idempotency_key returns the first '
     'task, or raises 23505 if the other arguments differ. At most concurrency_limit tasks with '
-    'the same concurrency_key run at once.';
+    'the same concurrency_key run at once. files are the ids that upload_file returned.';
 comment on function devart.create_tasks is
     'Creates tasks from a JSON array and returns their ids in order. Each element takes the '
-    'arguments of create_task, except depends_on and needs_approval.';
+    'arguments of create_task, except depends_on, needs_approval, budget_usd and files.';
 comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
@@ -47255,7 +49430,8 @@ comment on function devart.why is
     'Explains why a task is not done: a sentence, since and until when, and who or what can move '
     'it on.';
 comment on function devart.waits_for is
-    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children`.';
+    'Returns what a task waits for: `people` (an approval), `money`, `event`, `time`, `children` '
+    'or `question`.';
 comment on function devart.stuck_tasks is
     'Returns the rows of the view devart.stuck.';
 comment on function devart.trust_task is
@@ -47446,6 +49622,15 @@ comment on function devart.set_rate_limit is
 comment on function devart.rate_limits is
     'Lists rate limits with their usage in the last minute. Deployments and tool servers are '
     'listed even without a limit.';
+comment on function devart.update_budget_defaults is
+    'Changes the project''s customer_budget_usd, customer_budget_period, task_budget_usd and '
+    'task_call_limit. Null removes a limit. For admins.';
+comment on column devart.budgets.with_task is
+    'The budget was created with its task, and is deleted with it.';
+comment on column devart.model_calls.ticket is
+    'Identifies the gateway''s request for admission, in case its response is lost.';
+comment on column devart.model_calls.prompt_prefix is
+    'A digest of most of the prompt. With input_estimate, it prices an interrupted later turn.';
 reset role;
 commit;
 
@@ -47829,7 +50014,8 @@ comment on function devart.begin_tool_call is
     'error), rejected, busy (call again when the other steps have finished), or waiting (the task '
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
     'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
-    'many seconds before the task is suspended.';
+    'many seconds before the task is suspended. With the approver customer, the customer confirms '
+    'the call instead of a user.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';
@@ -48204,6 +50390,47 @@ comment on column devart.workflows.item_id is
 reset role;
 commit;
 
+-- ---- sql/idempotent/937_comments_applications.sql ----
+
+begin;
+-- Descriptions: Applications.
+
+comment on function devart.task_output is
+    'Returns what a customer may see of a task: status, open question, result and output files.';
+comment on function devart.create_access_token is
+    'Creates a token with which a browser follows, answers and cancels one task through the API.';
+comment on function devart.write_streams is
+    'Appends to the output streams of running tasks, as POST /api/streams does, except that each '
+    'chunk is a string of JSON text. Returns a code for each write: ok, lease_lost, too_large or '
+    'invalid_argument.';
+comment on function devart.ask_question is
+    'Suspends the task until its question is answered or expires, and returns null. The next '
+    'attempt gets the outcome. The answer must match the JSON Schema, or without one be a string.';
+comment on function devart.answer_question is
+    'Answers a task''s open question, or a customer''s confirmation with true or false.';
+comment on function devart.conversation_history is
+    'Returns the earlier successful turns of a running task''s conversation, newest first. They '
+    'are the same in every attempt.';
+comment on function devart.upload_file is
+    'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
+    'create_task. With more, it returns an upload_id to pass with the next part.';
+comment on function devart.task_files is 'Lists the input and output files of a task.';
+comment on function devart.read_task_file is
+    'Returns the next bytes of a file from the offset start, and none at its end.';
+comment on function devart.equip_new_task is
+    'Used by create_task to give a task its budget and input files in the same transaction.';
+
+comment on column devart.tasks.customer is
+    'The application''s own id of the customer. Children and copies inherit it.';
+comment on column devart.tasks.conversation is
+    'Tasks of a project with the same conversation run one by one, in the order of creation.';
+comment on column devart.workflow_runs.customer is 'The customer of the run''s tasks.';
+comment on column devart.task_waits.question_id is 'Set if an answer can end the wait.';
+comment on column devart.task_waits.question is 'The text of the question.';
+comment on column devart.task_waits.answer_schema is 'The JSON Schema of the answer.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/939_comments_webhooks.sql ----
 
 begin;
@@ -48334,7 +50561,7 @@ grant select on
 grant insert (title, description, priority, payload, parent_task_id, service_id,
               required_capabilities, run_at, max_retries, estimated_cost_usd, idempotency_key,
               traceparent, timeout_seconds, needs_approval, request_digest, status, project_id,
-              concurrency_key, concurrency_limit)
+              concurrency_key, concurrency_limit, customer, conversation)
     on devart.tasks to authenticated, devart_agent;
 -- Not run_at: it decides the status, whose history only update_task and its like may write.
 grant update (title, description, priority, payload, service_id, required_capabilities,
@@ -48348,7 +50575,8 @@ grant insert (name, description, status, budget_usd, period, time_zone, substitu
 grant update (name, description, status, budget_usd, period, time_zone, substitute_service_id,
               alert_thresholds, hard_limit, estimate_floor_usd)
     on devart.service_registry to authenticated;
-grant insert (scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
+grant insert (scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds,
+              customer)
     on devart.budgets to authenticated;
 grant update (budget_usd, period, time_zone, hard_limit, alert_thresholds)
     on devart.budgets to authenticated;
@@ -48356,7 +50584,7 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[]),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -48364,7 +50592,7 @@ grant execute on function
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
-        devart.task_trust, timestamptz, timestamptz, text),
+        devart.task_trust, timestamptz, timestamptz, text, text, text),
     devart.find_agents(devart.agent_status, uuid, int),
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),
@@ -48414,7 +50642,7 @@ grant execute on function
     devart.create_slack_link_code(), devart.unlink_slack(), devart.slack_status(),
     devart.set_slack_channel(text),
     devart.create_workflow(jsonb), devart.set_workflow_activation(uuid, boolean),
-    devart.trigger_workflow(uuid, jsonb, text), devart.check_workflow_completion(uuid),
+    devart.trigger_workflow(uuid, jsonb, text, text), devart.check_workflow_completion(uuid),
     devart.cancel_run(uuid, text), devart.retry_run(uuid),
     devart.fork_run(uuid, text, jsonb, text, text[]),
     devart.run_cost(uuid), devart.run_costs(uuid), devart.run_templates(uuid),
@@ -48641,6 +50869,20 @@ grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 
+-- Applications: streams, questions, conversations, files and access tokens
+grant execute on function
+    devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
+    devart.read_task_file
+    to authenticated, devart_agent;
+grant execute on function devart.create_access_token, devart.answer_question to authenticated;
+grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history
+    to devart_agent;
+grant execute on function
+    devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
+    devart_private.output_by_token, devart_private.read_file_by_token,
+    devart_private.answer_by_token, devart_private.cancel_by_token
+    to authenticator;
+
 -- Models and their calls
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_health to authenticated;
@@ -48655,7 +50897,8 @@ grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
 grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
-grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service
+grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service,
+    devart.update_budget_defaults
     to authenticated;
 grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
 
@@ -48677,6 +50920,7 @@ grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
     devart_private.record_refused_call, devart_private.note_client_left,
+    devart_private.release_unsent_calls,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
