@@ -217,7 +217,8 @@ test("an admin limits customers and tasks, and overrides the default for one cus
   await form.getByRole("button", { name: "Set limits" }).click();
   await page.getByText("Per task: $2.00, 1 paid call").waitFor();
 
-  await post("tasks", asApp, { title: "Go in circles", customer: CUSTOMER });
+  // The admin could not approve a request of their own task.
+  inProject(`insert into devart.tasks (title, customer) values ('Go in circles', '${CUSTOMER}')`);
   attempt = claim();
   assert.equal(await attempt.model("mock:tokens=50"), 200);
   // The first already has a budget, from the default.

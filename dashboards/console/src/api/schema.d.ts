@@ -608,8 +608,8 @@ export interface paths {
                      */
                     all_projects?: boolean;
                     /**
-                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
-                     *     commas. Defaults to `project`.
+                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and either `customer` or one
+                     *     `tag:NAME`, separated by commas. Defaults to `project`.
                      * @example project,model
                      */
                     by?: string;
@@ -669,8 +669,8 @@ export interface paths {
                     /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
                     bom?: boolean;
                     /**
-                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and one `tag:NAME`, separated by
-                     *     commas. Defaults to `project`.
+                     * @description Any of `project`, `user`, `key`, `model`, `month` and `day`, and either `customer` or one
+                     *     `tag:NAME`, separated by commas. Defaults to `project`.
                      * @example project,model
                      */
                     by?: string;
@@ -7456,7 +7456,7 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "text/event-stream": string;
+                        "text/event-stream": components["schemas"]["StreamEvent"];
                     };
                 };
             };
@@ -10791,13 +10791,13 @@ export interface components {
             /** @description What it is to deliver. */
             topics: string[];
         };
-        /** @description A limit on an agent, a task, a workflow run, a user, a key, a project, or all spending. */
+        /** @description A limit on an agent, a task, a workflow run, a user, a key, a customer, a project, or all spending. */
         Budget: {
             /** @description Percentages of the budget at which an alert goes out. */
             alert_thresholds: number[];
             budget_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
-            /** @description Whether it follows the project's default budget per member. */
+            /** @description Whether it follows the project's default for members, customers or tasks. */
             from_default: boolean;
             /** @description A hard limit refuses; a soft one only alerts. */
             hard_limit: boolean;
@@ -10805,8 +10805,8 @@ export interface components {
             /** Format: uuid */
             id: string;
             /**
-             * @description The name of the agent, key or project, the run's workflow, the task's title or the user's
-             *     email address. Null if it was deleted or is not visible to you.
+             * @description The name of the agent, key, customer or project, the run's workflow, the task's title or the
+             *     user's email address. Null if it was deleted or is not visible to you.
              */
             name: string | null;
             period: components["schemas"]["BudgetPeriod"];
@@ -12124,7 +12124,7 @@ export interface components {
             replayed: boolean;
             /** @description What had changed in a request that was replayed nevertheless, such as "the system prompt". */
             request_changes: string | null;
-            /** @description `chat`, `responses`, `messages` or `embeddings`. */
+            /** @description `chat`, `responses`, `compact`, `messages` or `embeddings`. */
             route: string;
             /**
              * Format: uuid
@@ -12305,7 +12305,7 @@ export interface components {
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description Required, except for the scope `total`, and for `project`, which defaults to the current one.
+             * @description Required, except for `total`, `customer`, and `project`, which defaults to the current one.
              */
             scope_id?: string | null;
             /**
@@ -13183,7 +13183,7 @@ export interface components {
                 alert_thresholds: number[];
                 budget_usd: components["schemas"]["Usd"];
                 created_at: components["schemas"]["Timestamp"];
-                /** @description Whether it follows the project's default budget per member. */
+                /** @description Whether it follows the project's default for members, customers or tasks. */
                 from_default: boolean;
                 /** @description A hard limit refuses; a soft one only alerts. */
                 hard_limit: boolean;
@@ -13191,8 +13191,8 @@ export interface components {
                 /** Format: uuid */
                 id: string;
                 /**
-                 * @description The name of the agent, key or project, the run's workflow, the task's title or the user's
-                 *     email address. Null if it was deleted or is not visible to you.
+                 * @description The name of the agent, key, customer or project, the run's workflow, the task's title or the
+                 *     user's email address. Null if it was deleted or is not visible to you.
                  */
                 name: string | null;
                 period: components["schemas"]["BudgetPeriod"];
@@ -13580,7 +13580,7 @@ export interface components {
                 replayed: boolean;
                 /** @description What had changed in a request that was replayed nevertheless, such as "the system prompt". */
                 request_changes: string | null;
-                /** @description `chat`, `responses`, `messages` or `embeddings`. */
+                /** @description `chat`, `responses`, `compact`, `messages` or `embeddings`. */
                 route: string;
                 /**
                  * Format: uuid
@@ -14753,7 +14753,7 @@ export interface components {
         };
         /**
          * @description A row of a cost report. A field is null if the report is not grouped by it, or if the spending
-         *     had no user, key or tag.
+         *     had no user, key, customer or tag.
          */
         ReportRow: {
             /**
@@ -15545,6 +15545,15 @@ export interface components {
          * @enum {string}
          */
         StopScope: "all" | "agent" | "service" | "run" | "task";
+        /** @description A server-sent event of a task's stream. */
+        StreamEvent: {
+            /** @description JSON text. */
+            data: string;
+            /** @description `chunk`, `reset`, `status`, `question` or `end`. */
+            event: string;
+            /** @description With `chunk` and `reset`: the value for `Last-Event-ID`. */
+            id: string | null;
+        };
         /** @description Either `chunk` or `replay`. */
         StreamItem: {
             /** @description Any JSON, at most 256 KiB. */

@@ -173,7 +173,7 @@ export const texts = {
     customer: "Budget per customer",
     customerHint: "For each customer without a budget of their own.",
     task: "Budget per task",
-    taskHint: "Includes child tasks. Only an admin can give a task more.",
+    taskHint: "For new tasks, with their children. Only an admin can give a task more.",
     callLimit: "Paid model calls per task",
     callLimitHint: "Replayed calls do not count.",
     perCustomer: (limit: string) => `Per customer: ${limit}`,

@@ -84,7 +84,7 @@ function InboxLink({ taskId, approvalId }: { taskId: string; approvalId: string 
   return (
     <Callout tone="person" title={question ? asked : texts.needsDecision}>
       {question && <p className="line-clamp-4 wrap-anywhere">{question.text}</p>}
-      <PageLink to="/inbox" search={{ item }}>
+      <PageLink to="/inbox" search={{ item }} className="rounded text-accent-ink underline">
         {texts.decide}
       </PageLink>
     </Callout>
