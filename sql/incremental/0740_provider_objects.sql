@@ -7,6 +7,8 @@ create table devart_private.provider_objects (
     digest uuid not null,
     -- The project, or for a personal key its owner's member_scope_id.
     owner_id uuid not null,
+    -- The call that first returned it.
+    call_id uuid not null,
     created_at timestamptz not null default now(),
     primary key (digest, owner_id)
 );

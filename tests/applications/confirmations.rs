@@ -121,3 +121,43 @@ async fn a_confirmation_replaces_no_approval_by_a_user() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_user_decides_when_a_deploy_changes_a_call_that_ran_for_the_customer() -> Result<()> {
+    let world = World::start().await?;
+    for is_confirmed in [true, false] {
+        let call = |usd| {
+            let mut call = refund(usd, 600);
+            if !is_confirmed {
+                (call["approval"], call["approver"]) = (json!(false), Value::Null);
+                call["effect"] = json!("once");
+            }
+            call
+        };
+        let task = world.running().await?;
+        if is_confirmed {
+            let id = &task.ok("/tool-calls", call(5)).await?["approval_id"];
+            task.answer(&world.app, id, json!(true)).await?.expect(204);
+        }
+        let id = text(&task.ok("/tool-calls", call(5)).await?["call_id"]);
+        task.post(&format!("/tool-calls/{id}/finish"), json!({}))
+            .await?
+            .expect(204);
+        let mut task = task.again().await?;
+        if !is_confirmed {
+            task.ok(
+                "/questions",
+                json!({"step": "reworded", "text": "How much?"}),
+            )
+            .await?;
+            let id = &task.question(&world.app).await?["id"];
+            task.answer(&world.app, id, json!("6")).await?.expect(204);
+            task = world.claim().await?;
+        }
+        assert_eq!(task.ok("/tool-calls", call(6)).await?["verdict"], "pending");
+        assert!(task.question(&world.app).await?.is_null());
+    }
+    let guarded = "select count(*) from devart.approvals where detail ? 'repeats'";
+    assert_eq!(world.value(guarded).await?, 2);
+    Ok(())
+}

@@ -165,3 +165,17 @@ async fn waiting_for_a_result_blocks_no_other_request() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_failed_attempts_text_is_not_the_answer_of_one_that_streams_nothing() -> Result<()> {
+    let world = World::start().await?;
+    let failing = world.running().await?;
+    let mut reader = Reader::open(&world.app, &failing, "").await?;
+    failing.say(0, "a b").await?;
+    reader.sees("a b").await?;
+    failing.ok("/fail", json!({"error": "broken"})).await?;
+    world.sql("update devart.tasks set run_at = now()").await?;
+    world.db.maintain().await?;
+    world.claim().await?.complete("Sorry").await?;
+    reader.sees("<reset> <end>").await
+}

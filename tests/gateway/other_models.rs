@@ -46,7 +46,20 @@ async fn each_model_of_a_response_is_charged_at_its_own_price() -> Result<()> {
             usd(expected)
         );
         assert_eq!(world.last_call().await["partly_priced"], is_partial);
+        let tokens = world.last_call().await["usage"]["other_model_token"].as_u64();
+        assert!(tokens >= Some(110_000));
     }
+    // Neither the price nor the sharing of another project's name for it applies.
+    world
+        .sql(
+            "select devart.add_model('claude-*', 'anthropic'), devart.share_service(
+        devart.add_model('theirs', 'anthropic', 'claude-opus-4-6', 0, 0), true, '{}')",
+        )
+        .await?;
+    assert_eq!(
+        cost(&world, MESSAGES, advised(), whole(&own, &advisor)).await?,
+        usd("0.7515")
+    );
     world
         .model("big", json!({"provider": "anthropic", "upstream": OPUS}))
         .await?;

@@ -40,6 +40,43 @@ async fn an_interrupted_turn_is_estimated_from_the_cache_hits_of_the_turn_before
 }
 
 #[tokio::test]
+async fn stored_context_counts_only_for_the_turn_that_continues_it() -> Result<()> {
+    let world = World::start().await?;
+    let shared = json!({"instructions": "word ".repeat(1000)});
+    world
+        .provider
+        .respond_once(json!({"id": "resp_1", "usage": {"input_tokens": 100_000}}).to_string());
+    world
+        .client
+        .post(RESPONSES, with(request(RESPONSES, "Hi"), shared.clone()))
+        .await?
+        .expect(200);
+    for (previous, tokens) in [(None, 1000..2000), (Some("resp_1"), 101_000..102_000)] {
+        let body = with(
+            streamed(RESPONSES, "mock:tokens=5000 mock:delay=50"),
+            shared.clone(),
+        );
+        let body = with(body, json!({"previous_response_id": previous}));
+        drop(
+            world
+                .client
+                .request(Method::POST, RESPONSES)
+                .json(&body)
+                .send()
+                .await?,
+        );
+        let call = world.last_call().await;
+        assert!(
+            call["usage"]["input_token"]
+                .as_u64()
+                .is_some_and(|it| tokens.contains(&it)),
+            "{call}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_call_that_is_not_streamed_is_charged_as_served_after_its_client_leaves() -> Result<()> {
     let world = World::start().await?;
     tokio::select! {

@@ -44,6 +44,8 @@ pub struct Ending {
     /// The objects that the provider has stored.
     pub objects: Vec<Uuid>,
     pub other_models: Vec<OtherModel>,
+    /// If the input is estimated: the digest of `previous_response_id`.
+    pub continues: Option<Uuid>,
     /// If the input is estimated: the prompt's prefixes, by which an earlier turn corrects it.
     pub prefixes: Vec<Uuid>,
     /// Otherwise: the longest of them and the estimate, for later turns.

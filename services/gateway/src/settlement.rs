@@ -62,6 +62,8 @@ impl Held {
             Some(_) => (prefixes::of(request).pop(), Vec::new()),
             None => (None, prefixes::of(request)),
         };
+        let continues = conversation::digest(&request.value("previous_response_id"))
+            .filter(|_| reported.is_none());
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
             usage.add(INPUT, request.input_tokens);
@@ -83,6 +85,7 @@ impl Held {
             outcome,
             objects: provider_objects::in_response(request, response),
             other_models: std::mem::take(&mut usage.other_models),
+            continues,
             prefixes,
             prompt_prefix,
             input_estimate: prompt_prefix.map(|_| request.input_tokens.max(1)),

@@ -49,18 +49,23 @@ begin
         from unnest(p_task_ids, p_versions, p_seqs, p_states)
             with ordinality r (task_id, version, seq, state, place)
         left join lateral (
-            select k.status, concat(k.status, k.attempt, ' ', (
+            select k.status, k.attempt, k.retry_count, concat(k.status, k.attempt, ' ', (
                 select a.id from devart.approvals a
                 where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING')
             ) as state
             from devart.tasks k where k.id = r.task_id offset 0) t on true
         left join lateral (
-            -- The task finished with fewer chunks than an earlier attempt had written.
-            select case when f.is_short then h.attempt else h.version end as version,
-                case when f.is_short then h.attempt else h.shown_attempt end as attempt,
-                case when f.is_short then h.chunks else h.shown_chunks end as length
-            from devart_private.streams h,
-                lateral (select t.status = 'DONE' and h.shown_attempt < h.attempt) f (is_short)
+            -- The task finished with fewer chunks than an earlier attempt had written, or with none
+            -- after a failure.
+            select case when f.is_empty then t.attempt when f.is_short then h.attempt
+                    else h.version end as version,
+                case when f.is_empty then t.attempt when f.is_short then h.attempt
+                    else h.shown_attempt end as attempt,
+                case when f.is_empty then 0 when f.is_short then h.chunks
+                    else h.shown_chunks end as length
+            from devart_private.streams h, lateral (
+                select t.status = 'DONE' and h.shown_attempt < h.attempt as is_short,
+                    t.status = 'DONE' and h.attempt < t.attempt and t.retry_count > 0 as is_empty) f
             where h.task_id = r.task_id and r.seq is not null offset 0) s on true
     )
     select r.place, r.new_version, r.is_reset is true, coalesce(c.chunks, '{}'), r.new_state,

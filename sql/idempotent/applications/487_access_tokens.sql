@@ -13,7 +13,7 @@ $$;
 create or replace function devart.create_access_token(
     task_id uuid, expires_in_seconds int default 900
 )
-returns table (token text, expires_at timestamptz) language plpgsql security definer
+returns table (token text, expires_at timestamptz) language plpgsql security definer rows 1
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_expiry bigint := ceil(extract(epoch from clock_timestamp())) + expires_in_seconds;

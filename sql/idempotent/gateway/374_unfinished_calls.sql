@@ -1,7 +1,8 @@
 -- The cost of calls that were interrupted before their usage arrived, or never sent.
 
 -- Corrects an estimated input by the caller's latest call that began with the same text: by its
--- real number of tokens, and by the share that was cached.
+-- real number of tokens, and by the share that was cached. It never raises the estimate, since that
+-- call's input may have included search results or stored context.
 create or replace function devart_private.estimate_from_earlier_turn(
     p_call devart.model_calls, p_usage jsonb, p_prefixes jsonb
 )
@@ -20,13 +21,30 @@ begin
         ) e, lateral (
             select sum(u.value::numeric) as input from jsonb_each(e.usage) u
             where u.key in ('input_token', 'cached_input_token', 'cache_write_token')) t,
-            ceil((p_usage -> 'input_token')::numeric * t.input / e.input_estimate) as n (input),
+            ceil((p_usage -> 'input_token')::numeric * least(t.input / e.input_estimate, 1))
+                as n (input),
             floor(coalesce((e.usage -> 'cached_input_token')::numeric, 0)
                 * least(n.input / nullif(t.input, 0), 1)) as h (cached)
         where p_prefixes ? e.prompt_prefix::text and t.input > 0
           and e.deployment_id = p_call.deployment_id and e.model_asked = p_call.model_asked
           and e.created_at > p_call.created_at - interval '1 hour'
         order by e.id desc limit 1), '{}');
+end
+$$;
+
+-- Adds the context of the stored response that a call continues to its estimated input.
+create or replace function devart_private.estimate_stored_context(p_usage jsonb, p_response uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_usage || coalesce((
+        select jsonb_strip_nulls(jsonb_build_object(
+            'cached_input_token', c.usage -> 'cached_input_token',
+            'input_token', (p_usage -> 'input_token')::numeric + (
+                select sum(u.value::numeric) from jsonb_each(c.usage) u
+                where u.key in ('input_token', 'cache_write_token', 'output_token'))))
+        from devart_private.provider_objects o join devart.model_calls c on c.id = o.call_id
+        where o.digest = p_response limit 1), '{}');
 end
 $$;
 

@@ -7,8 +7,8 @@ create or replace function devart_private.own_provider_objects(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart_private.provider_objects (digest, owner_id)
-    select d.digest::uuid, coalesce(
+    insert into devart_private.provider_objects (digest, call_id, owner_id)
+    select d.digest::uuid, p_call.id, coalesce(
         devart_private.member_scope_id(p_call.project_id, p_call.user_id), p_call.project_id)
     from jsonb_array_elements_text(p_digests) as d (digest) order by 1
     on conflict do nothing;

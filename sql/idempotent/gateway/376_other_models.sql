@@ -1,8 +1,11 @@
 -- Models that a provider calls within a request to another: advisors and server-side fallbacks.
 -- Requests and responses use the provider's names for them.
 
--- The models that serve this name of a provider: exact ones, or else the longest pattern.
-create or replace function devart_private.models_with_upstream(p_provider text, p_name text)
+-- The models that serve this name of a provider. A model of that name decides, as for a direct
+-- call. Otherwise the project's own come first, and exact ones before the longest pattern.
+create or replace function devart_private.models_with_upstream(
+    p_project_id uuid, p_provider text, p_name text
+)
 returns setof devart.service_registry language plpgsql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -12,7 +15,8 @@ begin
         devart_private.matches_model_pattern(p_name, d.upstream)
         or (devart_private.catalog_entry(p_provider, d.upstream)).model
             = (devart_private.catalog_entry(p_provider, p_name)).model)
-    order by case when strpos(d.upstream, '*') > 0 then char_length(d.upstream) end desc
+    order by s.name = p_name desc, devart_private.serves(s, p_project_id) desc,
+        case when strpos(d.upstream, '*') > 0 then char_length(d.upstream) end desc
     fetch first 1 row with ties;
 end
 $$;
@@ -39,14 +43,15 @@ begin
                     and not exists (
                         select from devart.stops p where p.scope = 'service' and p.scope_id = s.id))
                     then 'is disabled, paused or over budget' end
-            from devart_private.models_with_upstream(p_provider, n.name) s) as r (reason)
+            from devart_private.models_with_upstream(p_project_id, p_provider, n.name) s
+        ) as r (reason)
         where r.reason is not null limit 1);
 end
 $$;
 
 -- What tokens of such a model cost, at its own prices or the catalog's. Null if it has neither.
 create or replace function devart_private.other_model_cost(
-    p_provider text, p_name text, p_tokens jsonb
+    p_project_id uuid, p_provider text, p_name text, p_tokens jsonb
 )
 returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -57,8 +62,8 @@ declare
     v_prices jsonb;
 begin
     select devart_private.model_call_prices(s.id, p_name) into v_prices
-    from devart_private.models_with_upstream(p_provider, p_name) s
-    order by s.name = p_name desc, s.id limit 1;
+    from devart_private.models_with_upstream(p_project_id, p_provider, p_name) s
+    where devart_private.serves(s, p_project_id) order by s.id limit 1;
     if v_prices -> 'input_token' is null then
         select jsonb_object_agg(
             l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
@@ -73,21 +78,28 @@ begin
 end
 $$;
 
--- Adds the cost of other models to a call's usage, as the unit other_models_usd. Tokens without a
--- price become the unit other_model_token. p_used: an array of model and tokens.
+-- Adds other models to a call's usage: their cost as the unit other_models_usd, and their tokens as
+-- other_model_token, which is free unless a price is missing. p_used: an array of model and tokens.
 create or replace function devart_private.add_other_models(
     p_call devart.model_calls, p_usage jsonb, p_used jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_used record;
 begin
-    update devart.holds h set prices = h.prices || '{"other_models_usd": 1}' where h.id = p_call.id;
-    return p_usage || (
-        select jsonb_strip_nulls(jsonb_build_object(
-            'other_models_usd', trim_scale(round(sum(c.usd), 12)),
-            'other_model_token', sum(t.count) filter (where c.usd is null)))
-        from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
-            devart_private.other_model_cost(p_call.provider, u.model, u.tokens) as c (usd),
-            lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count));
+    select trim_scale(round(sum(c.usd), 12)) as usd, sum(t.count) as tokens,
+        bool_and(c.usd is not null or t.count is null) as is_priced
+    into v_used
+    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
+        devart_private.other_model_cost(p_call.project_id, p_call.provider, u.model, u.tokens)
+            as c (usd),
+        lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count);
+    update devart.holds h
+    set prices = h.prices || jsonb_strip_nulls(jsonb_build_object(
+        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end))
+    where h.id = p_call.id;
+    return p_usage || jsonb_strip_nulls(jsonb_build_object(
+        'other_models_usd', v_used.usd, 'other_model_token', v_used.tokens));
 end
 $$;

@@ -34,6 +34,9 @@ begin
     v_refusal := devart_private.wait_for_budget(
         p_call.task_id, p_call.agent_id, p_call.service_id, null, v_refusal);
     update devart_private.budget_waits w set only_people = true where w.task_id = p_call.task_id;
+    update devart.approvals a
+    set summary = format('Allow %s more paid model calls', v_refusal ->> 'call_limit')
+    where a.id = (v_refusal ->> 'approval_id')::uuid;
     return v_refusal || '{"verdict": "refused"}';
 end
 $$;

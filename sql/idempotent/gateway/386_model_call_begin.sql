@@ -341,7 +341,8 @@ begin
                     return jsonb_build_object(
                         'verdict', 'refused', 'code', 'model_not_allowed', 'reason', v_reason);
                 end if;
-                select max(devart_private.other_model_cost(v_deployment.provider, n.name,
+                select max(devart_private.other_model_cost(
+                    v_call.project_id, v_deployment.provider, n.name,
                     jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
                 into v_call.cost_usd
                 from jsonb_array_elements_text(p_options -> 'other_models') as n (name);

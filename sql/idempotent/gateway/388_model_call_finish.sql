@@ -209,7 +209,10 @@ begin
         if v_result -> 'objects' <> '[]' then
             perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
         end if;
-        if v_result -> 'prefixes' <> '[]' then
+        if v_result ->> 'continues' is not null then
+            p_usages[v_at] := devart_private.estimate_stored_context(
+                p_usages[v_at], (v_result ->> 'continues')::uuid);
+        elsif v_result -> 'prefixes' <> '[]' then
             p_usages[v_at] := devart_private.estimate_from_earlier_turn(
                 v_call, p_usages[v_at], v_result -> 'prefixes');
         end if;

@@ -171,6 +171,8 @@ begin
         array['budget_usd', 'period', 'time_zone', 'hard_limit', 'alert_thresholds']);
     perform devart_private.check_amount(
         'budget_usd', (update_budget.changes ->> 'budget_usd')::numeric, 1e21);
+    update devart.budgets b set from_default = false
+    where b.id = v_budget.id and b.scope = 'customer' and update_budget.changes ? 'budget_usd';
     v_budget := jsonb_populate_record(v_budget, update_budget.changes);
     update devart.budgets b
     set budget_usd = v_budget.budget_usd, period = v_budget.period, time_zone = v_budget.time_zone,

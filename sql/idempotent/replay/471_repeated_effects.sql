@@ -60,8 +60,27 @@ begin
 end
 $$;
 
--- The runs that this call may repeat, oldest first. Either the model has been asked anew since the
--- run, or the response that asked for the run now leads to other arguments.
+-- Whether a deploy may have asked the customer again for a run that no model requested. Two calls
+-- that one attempt has both made are separate, in whichever order they arrive.
+create or replace function devart_private.may_repeat_for_customer(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_run.asked_by is null and (
+        exists (
+            select from devart.approvals a where a.id = p_run.approval_id and a.detail ? 'approver')
+        or exists (
+            select from devart.task_steps s
+            where s.task_id = p_call.task_id and s.effect = 'wait' and s.attempt > p_run.attempt
+              and s.result ? 'question_id')
+    ) and not exists (
+        select from devart.tool_calls c join devart.tool_calls r using (task_id, attempt)
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and r.digest = p_run.digest)
+$$;
+
+-- The runs that this call may repeat, oldest first. The model or the customer has been asked anew
+-- since the run, or the response that asked for the run now leads to other arguments.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -78,6 +97,7 @@ begin
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
             select c.id, c.attempt, c.created_at,
+                devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
             from devart.tool_calls c where c.id = any (v_runs)
         ), diverged as materialized (
@@ -89,7 +109,7 @@ begin
                 select e.id from devart_private.responses_of(p_call, a.attempt) e)
         )
         select r.id from runs r
-        where r.attempt in (select d.attempt from diverged d)
+        where r.attempt in (select d.attempt from diverged d) or r.is_for_customer
            or r.is_asked_again and v_to_come < (select count(*) from runs o where o.is_asked_again)
         order by r.created_at);
 end

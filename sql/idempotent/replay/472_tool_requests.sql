@@ -110,7 +110,10 @@ begin
     v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
         'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
         'similarity', p_decision -> 'similarity'));
-    v_request.summary := case when not p_decision ? 'repeats'
+    v_request.summary := case
+        when p_decision ? 'approver'
+        then v_request.summary || ' again'
+        when not p_decision ? 'repeats'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         else format(
             'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '

@@ -239,10 +239,13 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', coalesce(a.created_at, p_task.ready_at), 'until', a.expires_at,
         'movers', '[{"kind": "people"}]'::jsonb || case
-            when a.subject = 'budget' then '[{"kind": "money"}]' else '[]' end::jsonb,
+            when a.subject = 'budget' and not a.detail ? 'call_limit'
+                then '[{"kind": "money"}]' else '[]' end::jsonb,
         'approval_id', a.id,
         'why', case
             when a.id is null then 'Waiting for approval.'
+            when a.detail ? 'call_limit' then format(
+                'Waiting for approval: %s.', a.detail ->> 'reason')
             when a.subject = 'budget' then format(
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',

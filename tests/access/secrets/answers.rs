@@ -68,9 +68,15 @@ async fn no_answer_tells_a_secret_to_anybody() -> Result<()> {
     for (caller, http) in callers(&world).await? {
         let mut answered = 0;
         for path in &paths {
-            let answer = http.get(path).await?;
-            answered += usize::from(answer.status == 200);
-            let text = format!("{:?} {}", answer.headers, answer.text);
+            let mut answer = http.request(reqwest::Method::GET, path).send().await?;
+            answered += usize::from(answer.status() == 200);
+            let mut text = format!("{:?} ", answer.headers());
+            // An open task's stream does not end. Its status follows all stored chunks.
+            while !(path.ends_with("/stream") && text.contains("event: status"))
+                && let Some(chunk) = answer.chunk().await?
+            {
+                text.push_str(&String::from_utf8_lossy(&chunk));
+            }
             let secrets = world.secrets.told_by(&text).into_iter();
             told.extend(secrets.map(|secret| format!("{path} tells {caller} {secret}")));
         }

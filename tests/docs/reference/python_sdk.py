@@ -81,7 +81,9 @@ def _class(name: str, cls: type) -> Iterator[str]:
     if dataclasses.is_dataclass(cls):
         fields = (field.name for field in dataclasses.fields(cls))
         yield paragraph("Fields: " + ", ".join(f"`{it}`" for it in fields if it[0] != "_") + ".")
-    elif issubclass(cls, (devart.Client, devart.AsyncAgentSDK, devart.testing.Rehearsal)):
+    elif issubclass(
+        cls, (devart.Client, devart.Devart, devart.AsyncAgentSDK, devart.testing.Rehearsal)
+    ):
         yield _signature(name, cls.__init__)
     if attributes:
         yield table(["property", "description"], attributes)

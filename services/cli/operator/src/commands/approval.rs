@@ -399,7 +399,9 @@ impl Waiting {
         });
         let (votes, quorum) = (self.votes, self.quorum);
         let origin = origin(self.is_from_outside);
-        let amount = self.cost_usd.filter(|_| self.subject == "budget");
+        let amount = self
+            .cost_usd
+            .filter(|usd| self.subject == "budget" && !usd.is_zero());
         let amount = amount.map_or_else(String::new, |usd| format!(" of ${}", usd.normalize()));
         say!(
             "{} {}{amount}, {votes} of {quorum}{until}{origin}",
