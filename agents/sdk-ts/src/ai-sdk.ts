@@ -44,12 +44,14 @@ export class DevartChatTransport<Message extends UIMessage = UIMessage> implemen
     for (const part of message.parts) {
       if (part.type === "text") texts.push(part.text);
       if (part.type !== "file") continue;
-      const name = part.filename ?? `file-${files.length + 1}`;
+      const name = unusedName(part.filename || `file-${files.length + 1}`, files);
       const response = await fetch(part.url);
       if (!response.ok) throw new Error(`could not read ${name}: status ${response.status}`);
       files.push(new File([await response.blob()], name, { type: part.mediaType }));
     }
-    const id = await this.options.send({ ...request, message, text: texts.join("\n"), files });
+    // A task needs a title, so a message of files alone gets their names.
+    const text = texts.some((it) => it.trim()) ? texts.join("\n") : files.map((it) => it.name).join(", ");
+    const id = await this.options.send({ ...request, message, text, files });
     return this.#follow(id, request.abortSignal);
   }
 
@@ -80,6 +82,15 @@ export class DevartChatTransport<Message extends UIMessage = UIMessage> implemen
 export function taskOutput(message: UIMessage | undefined): TaskOutput | undefined {
   const part = message?.parts.find((it) => it.type === TASK_PART);
   return (part as { data: TaskOutput } | undefined)?.data;
+}
+
+/** Numbers a repeated name: `image.png`, `image-2.png`. */
+function unusedName(wanted: string, files: File[]): string {
+  let name = wanted;
+  for (let count = 2; files.some((it) => it.name === name); count++) {
+    name = wanted.replace(/(?<=.)(\.[^.]*)?$/s, `-${count}$&`);
+  }
+  return name;
 }
 
 async function* messageOf(task: RemoteTask, signal: AbortSignal): AsyncGenerator<UIMessageChunk, void> {

@@ -14,7 +14,7 @@ export interface DevartOptions extends Omit<AgentOptions, "apiKey" | "logger"> {
 }
 
 /** The fields of `POST /api/tasks`, and three more. */
-export interface CreateOptions extends Omit<Api["NewTask"], "title" | "description" | "files"> {
+export interface CreateOptions extends Omit<Api["NewTask"], "title" | "files"> {
   /** A capability that the agent must have. */
   capability?: string;
   files?: File[];
@@ -68,15 +68,17 @@ export class Devart {
 class Tasks {
   constructor(private readonly api: Transport) {}
 
-  /** Creates a task. The handler finds the message in `task.message`. */
+  /** Creates a task. Unless you give a description, the message is also its description. */
   async create(message: string, options: CreateOptions = {}): Promise<TaskHandle> {
     const { capability, files = [], key = crypto.randomUUID(), ...fields } = options;
     if (typeof message !== "string" || !message.trim()) {
       throw new ApiError("invalid_argument", 422, "a task's message must be text that is not empty");
     }
-    const title = Array.from(message.trim()).slice(0, MAX_TITLE_CHARACTERS).join("");
-    const body: Api["NewTask"] = { ...fields, title };
-    if (title !== message) body.description = message;
+    const body: Api["NewTask"] = { ...fields, title: message };
+    if (body.description === undefined || body.description === null) {
+      body.title = Array.from(message.trim()).slice(0, MAX_TITLE_CHARACTERS).join("");
+      body.description = message;
+    }
     if (capability) body.required_capabilities = [capability, ...(fields.required_capabilities ?? [])];
     for (const file of files) {
       if (!(file instanceof File)) throw new TypeError("files must be like new File([bytes], name)");

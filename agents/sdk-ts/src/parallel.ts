@@ -21,6 +21,8 @@ export interface Work {
   identity?: string;
   /** The names of the steps inside a tool call. */
   steps?: string[];
+  /** Whether its effect is `once`. */
+  isOnce?: boolean;
   waitsInPlace?: boolean;
   /** An error inside it that ended the attempt. Its result must then not be saved. */
   interruption?: Error;
@@ -39,6 +41,10 @@ export class Parallel {
   /** Returns the running work that the caller is part of, outermost first. */
   enclosing(): Work[] {
     return currentContext()?.enclosing.filter((it) => this.#running.has(it)) ?? [];
+  }
+
+  hasOnceWork(): boolean {
+    return this.#inTheWay().some((it) => it.isOnce);
   }
 
   /** Begins a step or tool call, which may suspend the task, and then runs it. */

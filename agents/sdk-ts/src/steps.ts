@@ -59,7 +59,7 @@ export class Steps {
     try {
       // The API may not have received the failure, and would let the step run again unapproved.
       if (step.error !== undefined) await this.#fail(step.name, step.error).catch(ignoreConflict);
-      const entry: Work = { key: step.name };
+      const entry: Work = { key: step.name, isOnce: effect === "once" };
       const result = await this.lease.parallel.run(
         entry,
         () => this.#begin(step.name, effect),

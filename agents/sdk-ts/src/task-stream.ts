@@ -27,7 +27,8 @@ export class TaskStream {
   }
 
   write(value: unknown): void {
-    this.lease.throwIfEnded();
+    // An error would leave irreversible work half done. A closed stream drops the chunk instead.
+    if (!this.lease.parallel.hasOnceWork()) this.lease.throwIfEnded();
     if (value === undefined || value instanceof ReadableStream || ArrayBuffer.isView(value)) {
       throw new TypeError("a chunk must be text or JSON, not undefined, bytes or a stream");
     }

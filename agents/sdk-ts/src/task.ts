@@ -1,3 +1,4 @@
+import { StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
@@ -25,6 +26,8 @@ export interface WaitOptions {
 }
 
 export interface AskOptions {
+  /** Identifies the question in place of its text, which can then change between attempts. */
+  key?: string;
   /** A JSON Schema for the answer. Without one, the answer is a string. */
   schema?: Record<string, unknown>;
   /** The default is a day. */
@@ -132,7 +135,8 @@ export class Task<Payload = unknown> {
 
   /**
    * Sends text or any JSON to the task's readers, in the background. Write the whole answer in
-   * every attempt: readers see it once.
+   * every attempt: readers see it once. While a `once` step or tool runs, a lost lease or a full
+   * stream only drops the chunk, and the error is thrown afterwards.
    */
   stream(chunk: unknown): void {
     this.#lease.stream.write(chunk);
@@ -140,8 +144,19 @@ export class Task<Payload = unknown> {
 
   /** Asks the customer a question and waits for the answer. Returns null on timeout. */
   async ask<Answer = string>(text: string, options: AskOptions = {}): Promise<Answer | null> {
-    const { schema, timeoutSeconds = DAY_SECONDS } = options;
-    const digest = await sha256(JSON.stringify([text, schema]));
+    const { key, schema, timeoutSeconds = DAY_SECONDS } = options;
+    if (key !== undefined && (typeof key !== "string" || !key)) {
+      throw new TypeError("key must be a string that is not empty");
+    }
+    if (this.#lease.parallel.enclosing().some((it) => it.isOnce)) {
+      throw this.#lease.interrupt(
+        new StepRefused(
+          "ask() cannot wait inside a tool or step with approval or the effect once, which would " +
+            "have to run twice: ask before the tool or step, and pass it the answer",
+        ),
+      );
+    }
+    const digest = await sha256(JSON.stringify([key ? { key } : text, schema]));
     const outcome = await this.#wait<{ answer?: Answer }>(
       `question ${digest.slice(0, 16)}`,
       { text, schema, expires_in_seconds: Math.ceil(timeoutSeconds) },

@@ -87,6 +87,7 @@ export class ToolCall {
     const occurrence = (lease.occurrences.get(key) ?? 0) + 1;
     lease.occurrences.set(key, occurrence);
     this.#lease = lease;
+    this.#work.isOnce = call.effect === "once";
     this.#classes = classes;
     this.#context = call.replay ? contextIn(context) : undefined;
     this.#request = {

@@ -142,6 +142,56 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     await assert.rejects(task.answer(question, 8), { status: 409 });
   });
 
+  it("makes a short message the description too", async () => {
+    const { create } = await setUp();
+    assert.equal((await create("Hi")).record.description, "Hi");
+    assert.equal((await create("Hi", { description: "More" })).record.description, "More");
+  });
+
+  it("keeps the answer to a reworded question with a key", async () => {
+    const { create, run } = await setUp();
+    const task = await create();
+    await run((task) => task.ask("Which?", { key: "order" }));
+    await task.answer((await task.output()).question, "7");
+    await run((task) => task.ask("Which order?", { key: "order" }));
+    assert.equal(await task.result({ timeoutSeconds: 0 }), "7");
+  });
+
+  it("fails a task that asks inside a once tool", async () => {
+    const { agent, create, run } = await setUp();
+    const task = await create();
+    await run((task) => agent.tool("refund", () => task.ask("Which?"), { effect: "once" })().catch(String));
+    await assert.rejects(task.result({ timeoutSeconds: 0 }), /FAILED.*ask before the tool/);
+  });
+
+  for (const kind of ["step", "tool"]) {
+    it(`lets a once ${kind} that streams finish after a cancel`, async () => {
+      const { agent, create, run } = await setUp();
+      const [handle, seen, once] = [await create(), [], { effect: "once" }];
+      await run(async (task) => {
+        const refund = async () => {
+          await handle.cancel();
+          await eventually(() => task.stream(".") ?? task.signal.aborted);
+          seen.push("refunded");
+        };
+        const work = kind === "step" ? task.step("refund", refund, once) : agent.tool("refund", refund, once)();
+        await work.catch((error) => seen.push(error.code));
+      });
+      await eventually(() => seen.includes("lease_lost"));
+      assert.deepEqual(seen, ["refunded", "lease_lost"]);
+    });
+  }
+
+  it("sends a chat's message of files alone, and numbers repeated names", async () => {
+    const { create, run } = await setUp();
+    const { chat, texts } = chatOf({ send: async ({ text, files }) => (await create(text, { files })).id });
+    const part = (filename) => ({ type: "file", filename, mediaType: "text/plain", url: "data:,x" });
+    const files = ["a.txt", "a-2.txt", "a.txt", "b", "b"].map(part);
+    const handler = async (task) => `${(await task.files()).length}: ${task.message}`;
+    await Promise.all([chat.sendMessage({ files }), run(handler)]);
+    assert.equal(texts()[1], "5: a.txt, a-2.txt, a-3.txt, b, b-2");
+  });
+
   it("returns null for a question that expires", async () => {
     const { create, run } = await setUp();
     const task = await create();
@@ -240,6 +290,12 @@ describe("applications", { concurrency: true, timeout: 120_000 }, () => {
     assert.ok(!chunks.includes("RESET"), JSON.stringify(chunks));
     assert.deepEqual(chat.lastMessage.parts.flatMap((part) => part.output ?? []), ["Refunded 7"]);
     assert.deepEqual([texts(), warnings], [[await task.result()], []]);
+
+    tools.refund.execute = agent.tool("refund", () => Promise.reject(new Error("secret")));
+    const failing = await create('call refund {"order": 7}');
+    await attempt();
+    const { errorText } = (await read(failing)).find((it) => it.type === "tool-output-error");
+    assert.doesNotMatch(errorText, /secret/);
   });
 
   it("shows a result that was not streamed, and a failure without its details", async () => {

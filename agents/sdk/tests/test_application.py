@@ -40,6 +40,19 @@ def test_a_long_message_arrives_whole_and_its_result_returns(
     assert task.record.status == "DONE"
 
 
+def test_a_short_message_is_also_the_description(create: Create) -> None:
+    assert create("Hello").record.description == "Hello"
+    assert create("Hello", description="More").record.description == "More"
+
+
+@pytest.mark.parametrize("name", ["customer", "conversation", "workflow_run_id"])
+def test_a_missing_id_does_not_list_all_tasks(application: Devart, name: str) -> None:
+    missing: Any
+    for missing in (None, ""):
+        with pytest.raises((TypeError, ValueError), match=name):
+            application.tasks.list(**{name: missing})
+
+
 def test_a_task_without_a_result_says_why(create: Create, client: Client) -> None:
     failed, cancelled = create("One"), create("Two")
     cancelled.cancel()

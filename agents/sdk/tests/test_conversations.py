@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import uuid
 from collections.abc import Callable
@@ -20,7 +21,9 @@ from devart import (
     Client,
     Conflict,
     InvalidArgument,
+    NoResult,
     Question,
+    StepRefused,
     Task,
     TaskHandle,
     Turn,
@@ -61,6 +64,28 @@ def test_a_changed_question_gets_no_earlier_answer_and_expires(
     task.answer(asked(task, client, lambda _: client.ask("Keep it?")), "yes")
     client.run(lambda _: [client.ask("Delete it?", timeout=1)], max_tasks=2)
     assert task.result(60) == [None]
+
+
+def test_a_reworded_question_with_a_key_keeps_its_answer(create: Create, client: Client) -> None:
+    task = create("Hello")
+    task.answer(asked(task, client, lambda _: client.ask("Which?", key="order")), "7")
+    client.run(lambda _: client.ask("Which order?", key="order"), max_tasks=1)
+    assert task.result(0) == "7"
+
+
+def test_a_question_inside_a_once_tool_fails_the_task(create: Create, client: Client) -> None:
+    @client.tool(effect="once")
+    def refund() -> None:
+        client.ask("Which?")
+
+    def handle(_: Task) -> None:
+        with contextlib.suppress(StepRefused):
+            refund()
+
+    task = create("Hello", max_retries=3)
+    client.run(handle, max_tasks=1)
+    with pytest.raises(NoResult, match="ask before the tool"):
+        task.result(0)
 
 
 @pytest.mark.parametrize(("confirms", "wait"), [(True, 0), (False, 0), (True, 300)])

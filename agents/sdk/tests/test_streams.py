@@ -169,6 +169,48 @@ def test_a_cancelled_task_stops_streaming(
     assert task.should_stop
 
 
+@pytest.mark.parametrize("kind", ["step", "tool"])
+def test_a_cancel_does_not_cut_once_work_short(create: Create, client: Client, kind: str) -> None:
+    handle, refunds = create("Hello"), []
+    [task] = client.claim()
+
+    def write() -> bool:
+        client.stream("more", task=task)
+        return task.should_stop
+
+    def refund() -> None:
+        handle.cancel()
+        write()
+        with pytest.raises(LeaseLost):
+            client.history(task=task)  # waits until the chunk is refused
+        refunds.append(write())
+
+    work = {
+        "step": lambda: client.step("refund", effect="once", task=task)(refund),
+        "tool": client.tool(refund, effect="once", task=task),
+    }
+    for call in (work[kind], write):
+        with pytest.raises(LeaseLost):
+            call()
+    assert refunds == [False]  # True would cancel an async handler.
+
+
+def test_a_full_stream_does_not_cut_once_work_short(
+    admin: Admin, create: Create, client: Client
+) -> None:
+    def flood() -> None:
+        for _ in range(68):
+            client.stream("x" * 250_000)
+        client.history()  # waits until the chunks are refused
+        client.stream("more")
+
+    task = create("Hello")
+    client.run(lambda _: client.step("flood", effect="once")(flood), max_tasks=1)
+    with pytest.raises(NoResult, match="16 MiB"):
+        task.result(60)
+    assert admin.steps_done(task.id) == {"flood"}
+
+
 def test_a_stream_over_its_limit_fails_the_task_but_keeps_the_step(
     admin: Admin, create: Create, client: Client
 ) -> None:

@@ -20,6 +20,7 @@ from devart._turns.files import TaskFile, Uploads
 from devart._worker.tracing import traceparent_for_child
 
 _MAX_TITLE_CHARACTERS = 500
+_UNFILTERED: Any = object()
 
 
 class TaskHandle:
@@ -140,8 +141,8 @@ class Tasks:
         """Create a task. It continues the current OpenTelemetry trace.
 
         Args:
-            title: the customer's message. Without a description, a title over 500 characters is
-                cut and the description gets all of it. A handler reads `task.message`.
+            title: the customer's message. Unless you give a description, the description gets all
+                of it and the title its first 500 characters. A handler reads `task.message`.
             capability: one or several capabilities that the agent needs.
             customer: your id of the customer, for budgets and cost reports.
             conversation: your id of the conversation, whose tasks run in order.
@@ -162,7 +163,8 @@ class Tasks:
             Conflict: the key was used with other arguments.
             InvalidArgument: for example, the conversation belongs to another customer.
         """
-        if len(arguments.text("title", title)) > _MAX_TITLE_CHARACTERS and description is None:
+        arguments.text("title", title)
+        if description is None:
             title, description = title.strip()[:_MAX_TITLE_CHARACTERS], title
         capabilities = [capability] if isinstance(capability, str) else capability
         body = {
@@ -191,20 +193,29 @@ class Tasks:
     def list(
         self,
         *,
-        customer: str | None = None,
-        conversation: str | None = None,
+        customer: str = _UNFILTERED,
+        conversation: str = _UNFILTERED,
         status: str | None = None,
-        workflow_run_id: str | None = None,
+        workflow_run_id: str = _UNFILTERED,
         limit: int | None = 50,
     ) -> list[TaskHandle]:
-        """Return the tasks that match all filters, newest first. `limit=None` returns all."""
-        filters = {
+        """Return the tasks that match all filters, newest first. `limit=None` returns all.
+
+        Raises:
+            TypeError, ValueError: an id is None or empty. Ignoring it would list the tasks of all
+                customers.
+        """
+        ids = {
             "customer": customer,
             "conversation": conversation,
-            "status": status,
             "workflow_run_id": workflow_run_id,
         }
-        return self._api.pages("/api/tasks", filters, self._handle, limit)
+        filters = {
+            name: arguments.identifier(name, it)
+            for name, it in ids.items()
+            if it is not _UNFILTERED
+        }
+        return self._api.pages("/api/tasks", {**filters, "status": status}, self._handle, limit)
 
     def _handle(self, row: Any) -> TaskHandle:
         return TaskHandle(self._api, row)

@@ -101,6 +101,7 @@ class Work:
     Attributes:
         key: identifies it in every attempt.
         send_yield: tells the API that a tool call yields, and returns whether it can.
+        is_once: whether its effect is `once`.
         call_id: the id of a tool call that has begun.
         enclosing: the work that it is a part of.
         steps: the names of the steps inside a tool call.
@@ -110,11 +111,17 @@ class Work:
     """
 
     def __init__(
-        self, attempt: Attempt, key: str, send_yield: Callable[[], bool] = lambda: False
+        self,
+        attempt: Attempt,
+        key: str,
+        send_yield: Callable[[], bool] = lambda: False,
+        *,
+        is_once: bool = False,
     ) -> None:
         self.attempt = attempt
         self.key = key
         self.send_yield = send_yield
+        self.is_once = is_once
         self.call_id: str | None = None
         self.thread: int | None = None
         self.enclosing: list[Work] = []

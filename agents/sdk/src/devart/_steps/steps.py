@@ -96,7 +96,7 @@ class Step:
         self._in_thread = in_thread
         self._read = read
         self._is_awaited = False
-        self._work = Work(task.attempt_state, key)
+        self._work = Work(task.attempt_state, key, is_once=effect == "once")
         task.attempt_state.note_step(key)
 
     def __enter__(self) -> Step:

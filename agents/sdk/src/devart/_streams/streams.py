@@ -35,6 +35,9 @@ class Streams(Calls):
         Every attempt writes its whole answer, and readers see it once. A replayed step or tool
         keeps its chunks. The ids of the AI SDK's messages and parts are replaced by stable ones.
 
+        While a `once` step or tool runs, a lost lease or a full stream only drops the chunk, so
+        that the work is not left half done. The error is raised afterwards.
+
         Args:
             chunk: up to 256 KiB; see `json_form`. NUL and lone surrogates are escaped.
             task: None for the running handler's task.
@@ -47,7 +50,9 @@ class Streams(Calls):
         """
         task = _given_or_in_hand(task)
         output = self._output(task)
-        _check_open(task, output)
+        # Also beside `once` work: a framework cancels its tools when its reader raises.
+        if not any(work.is_once for work in task.attempt_state.running.copy()):
+            _check_open(task, output)
         form = self.json_form(chunk, "chunk", escape=True)
         if (size := len(exact_json.encode(marked(form)))) > _MAX_CHUNK_BYTES:
             raise ValueError(f"chunk is {size} bytes, over the limit of 256 KiB: use write_file")

@@ -62,7 +62,7 @@ class Permit:
         self._attempt = task.attempt_state
         self._digest = hashlib.sha256(f"{self.tool} {request['arguments']}".encode()).digest()
         self._request = {**request, "occurrence": self._attempt.next_occurrence(self._digest)}
-        self.work = Work(self._attempt, "", self._yield)
+        self.work = Work(self._attempt, "", self._yield, is_once=self.is_once)
 
     def begin(self, *, in_place: bool = True) -> bool:
         """Return whether the function must run. Repeat this after `Busy` and `Pending`."""

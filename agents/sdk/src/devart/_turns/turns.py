@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from devart._core import arguments
+from devart._core.errors import StepRefused
 from devart._core.json_form import marked
 from devart._core.models import Task
 from devart._steps.durable import Durable, _given_or_in_hand, _wait_key, _whole_seconds
@@ -55,17 +56,20 @@ class Turns(Durable):
         self,
         text: str,
         *,
+        key: str | None = None,
         schema: Mapping[str, Any] | None = None,
         timeout: float = 86_400,
         task: Task[Any] | None = None,
     ) -> Any:
         """Ask the customer a question and return the answer, or None on timeout.
 
-        This is a wait, and raises as `wait_for_event` does. It also works inside a tool.
+        This is a wait, and raises as `wait_for_event` does. It also works inside a tool, unless
+        the tool has `approval` or `effect="once"`.
 
         Args:
-            text: up to 10,000 characters. With the schema it identifies the question, so it must be
-                the same in every attempt.
+            text: up to 10,000 characters.
+            key: identifies the question in place of its text, which can then change between
+                attempts. A question with another schema is always asked again.
             schema: a JSON Schema for the answer; None for a string.
             timeout: in seconds.
             task: None for the running handler's task.
@@ -73,11 +77,21 @@ class Turns(Durable):
         if not (schema is None or isinstance(schema, Mapping)):
             raise TypeError("schema must be a dict, such as Model.model_json_schema()")
         task = _given_or_in_hand(task)
+        if any(work.is_once for work in task.attempt_state.enclosing()):
+            raise task.attempt_state.interrupt(
+                StepRefused(
+                    'ask() cannot wait inside a tool or step with approval or effect="once", which '
+                    "would have to run twice: ask before the tool or step, and pass it the answer"
+                )
+            )
         question = {
             "text": arguments.text("text", text),
             "schema": marked(self.json_form(schema, "schema")),
         }
-        digest = hashlib.sha256(json.dumps(question, sort_keys=True, default=str).encode())
+        identity = question
+        if key is not None:
+            identity = {"key": arguments.identifier("key", key), "schema": question["schema"]}
+        digest = hashlib.sha256(json.dumps(identity, sort_keys=True, default=str).encode())
         question["expires_in_seconds"] = _whole_seconds(timeout)
         question["step"] = _wait_key(task, f"question {digest.hexdigest()[:16]}")
         return self._outcome(task, question, "questions").get("answer")
