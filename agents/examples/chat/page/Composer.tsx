@@ -46,7 +46,9 @@ export function Composer({ isBusy, onSend }: Props) {
           onChange={(it) => setText(it.target.value)}
           autoFocus
         />
-        <button className="primary" disabled={isBusy || !text.trim()}>Send</button>
+        <button className="primary" disabled={isBusy || (!text.trim() && files.length === 0)}>
+          Send
+        </button>
       </fieldset>
     </form>
   );
