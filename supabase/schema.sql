@@ -6955,6 +6955,8 @@ create table devart_private.provider_objects (
     digest uuid not null,
     -- The project, or for a personal key its owner's member_scope_id.
     owner_id uuid not null,
+    -- The call that first returned it.
+    call_id uuid not null,
     created_at timestamptz not null default now(),
     primary key (digest, owner_id)
 );
@@ -6970,7 +6972,7 @@ alter type devart_private.planned_call add attribute likely_output bigint;
 create index tool_calls_refused_idx on devart.tool_calls (coalesce(task_id, agent_id, key_id), id)
     where outcome = 'refused';
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0740_provider_objects.sql', 'e87e95ef2bd71874346d853a98895cda4dccefeb8eb907b79cda5317cd53ff47');
+insert into devart_private.migrations (name, sha256) values ('0740_provider_objects.sql', 'a4856581058a2e6d3df32f46efecc5210471967a0fa9b7cf9fd09531fae8c2c1');
 commit;
 
 -- ---- sql/incremental/0741_customer_budgets.sql ----
@@ -16373,10 +16375,13 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', coalesce(a.created_at, p_task.ready_at), 'until', a.expires_at,
         'movers', '[{"kind": "people"}]'::jsonb || case
-            when a.subject = 'budget' then '[{"kind": "money"}]' else '[]' end::jsonb,
+            when a.subject = 'budget' and not a.detail ? 'call_limit'
+                then '[{"kind": "money"}]' else '[]' end::jsonb,
         'approval_id', a.id,
         'why', case
             when a.id is null then 'Waiting for approval.'
+            when a.detail ? 'call_limit' then format(
+                'Waiting for approval: %s.', a.detail ->> 'reason')
             when a.subject = 'budget' then format(
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',
@@ -20644,6 +20649,8 @@ begin
         array['budget_usd', 'period', 'time_zone', 'hard_limit', 'alert_thresholds']);
     perform devart_private.check_amount(
         'budget_usd', (update_budget.changes ->> 'budget_usd')::numeric, 1e21);
+    update devart.budgets b set from_default = false
+    where b.id = v_budget.id and b.scope = 'customer' and update_budget.changes ? 'budget_usd';
     v_budget := jsonb_populate_record(v_budget, update_budget.changes);
     update devart.budgets b
     set budget_usd = v_budget.budget_usd, period = v_budget.period, time_zone = v_budget.time_zone,
@@ -21085,7 +21092,8 @@ begin;
 -- The cost of calls that were interrupted before their usage arrived, or never sent.
 
 -- Corrects an estimated input by the caller's latest call that began with the same text: by its
--- real number of tokens, and by the share that was cached.
+-- real number of tokens, and by the share that was cached. It never raises the estimate, since that
+-- call's input may have included search results or stored context.
 create or replace function devart_private.estimate_from_earlier_turn(
     p_call devart.model_calls, p_usage jsonb, p_prefixes jsonb
 )
@@ -21104,13 +21112,30 @@ begin
         ) e, lateral (
             select sum(u.value::numeric) as input from jsonb_each(e.usage) u
             where u.key in ('input_token', 'cached_input_token', 'cache_write_token')) t,
-            ceil((p_usage -> 'input_token')::numeric * t.input / e.input_estimate) as n (input),
+            ceil((p_usage -> 'input_token')::numeric * least(t.input / e.input_estimate, 1))
+                as n (input),
             floor(coalesce((e.usage -> 'cached_input_token')::numeric, 0)
                 * least(n.input / nullif(t.input, 0), 1)) as h (cached)
         where p_prefixes ? e.prompt_prefix::text and t.input > 0
           and e.deployment_id = p_call.deployment_id and e.model_asked = p_call.model_asked
           and e.created_at > p_call.created_at - interval '1 hour'
         order by e.id desc limit 1), '{}');
+end
+$$;
+
+-- Adds the context of the stored response that a call continues to its estimated input.
+create or replace function devart_private.estimate_stored_context(p_usage jsonb, p_response uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_usage || coalesce((
+        select jsonb_strip_nulls(jsonb_build_object(
+            'cached_input_token', c.usage -> 'cached_input_token',
+            'input_token', (p_usage -> 'input_token')::numeric + (
+                select sum(u.value::numeric) from jsonb_each(c.usage) u
+                where u.key in ('input_token', 'cache_write_token', 'output_token'))))
+        from devart_private.provider_objects o join devart.model_calls c on c.id = o.call_id
+        where o.digest = p_response limit 1), '{}');
 end
 $$;
 
@@ -21157,8 +21182,8 @@ create or replace function devart_private.own_provider_objects(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    insert into devart_private.provider_objects (digest, owner_id)
-    select d.digest::uuid, coalesce(
+    insert into devart_private.provider_objects (digest, call_id, owner_id)
+    select d.digest::uuid, p_call.id, coalesce(
         devart_private.member_scope_id(p_call.project_id, p_call.user_id), p_call.project_id)
     from jsonb_array_elements_text(p_digests) as d (digest) order by 1
     on conflict do nothing;
@@ -21204,8 +21229,11 @@ begin;
 -- Models that a provider calls within a request to another: advisors and server-side fallbacks.
 -- Requests and responses use the provider's names for them.
 
--- The models that serve this name of a provider: exact ones, or else the longest pattern.
-create or replace function devart_private.models_with_upstream(p_provider text, p_name text)
+-- The models that serve this name of a provider. A model of that name decides, as for a direct
+-- call. Otherwise the project's own come first, and exact ones before the longest pattern.
+create or replace function devart_private.models_with_upstream(
+    p_project_id uuid, p_provider text, p_name text
+)
 returns setof devart.service_registry language plpgsql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -21215,7 +21243,8 @@ begin
         devart_private.matches_model_pattern(p_name, d.upstream)
         or (devart_private.catalog_entry(p_provider, d.upstream)).model
             = (devart_private.catalog_entry(p_provider, p_name)).model)
-    order by case when strpos(d.upstream, '*') > 0 then char_length(d.upstream) end desc
+    order by s.name = p_name desc, devart_private.serves(s, p_project_id) desc,
+        case when strpos(d.upstream, '*') > 0 then char_length(d.upstream) end desc
     fetch first 1 row with ties;
 end
 $$;
@@ -21242,14 +21271,15 @@ begin
                     and not exists (
                         select from devart.stops p where p.scope = 'service' and p.scope_id = s.id))
                     then 'is disabled, paused or over budget' end
-            from devart_private.models_with_upstream(p_provider, n.name) s) as r (reason)
+            from devart_private.models_with_upstream(p_project_id, p_provider, n.name) s
+        ) as r (reason)
         where r.reason is not null limit 1);
 end
 $$;
 
 -- What tokens of such a model cost, at its own prices or the catalog's. Null if it has neither.
 create or replace function devart_private.other_model_cost(
-    p_provider text, p_name text, p_tokens jsonb
+    p_project_id uuid, p_provider text, p_name text, p_tokens jsonb
 )
 returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -21260,8 +21290,8 @@ declare
     v_prices jsonb;
 begin
     select devart_private.model_call_prices(s.id, p_name) into v_prices
-    from devart_private.models_with_upstream(p_provider, p_name) s
-    order by s.name = p_name desc, s.id limit 1;
+    from devart_private.models_with_upstream(p_project_id, p_provider, p_name) s
+    where devart_private.serves(s, p_project_id) order by s.id limit 1;
     if v_prices -> 'input_token' is null then
         select jsonb_object_agg(
             l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
@@ -21276,22 +21306,29 @@ begin
 end
 $$;
 
--- Adds the cost of other models to a call's usage, as the unit other_models_usd. Tokens without a
--- price become the unit other_model_token. p_used: an array of model and tokens.
+-- Adds other models to a call's usage: their cost as the unit other_models_usd, and their tokens as
+-- other_model_token, which is free unless a price is missing. p_used: an array of model and tokens.
 create or replace function devart_private.add_other_models(
     p_call devart.model_calls, p_usage jsonb, p_used jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_used record;
 begin
-    update devart.holds h set prices = h.prices || '{"other_models_usd": 1}' where h.id = p_call.id;
-    return p_usage || (
-        select jsonb_strip_nulls(jsonb_build_object(
-            'other_models_usd', trim_scale(round(sum(c.usd), 12)),
-            'other_model_token', sum(t.count) filter (where c.usd is null)))
-        from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
-            devart_private.other_model_cost(p_call.provider, u.model, u.tokens) as c (usd),
-            lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count));
+    select trim_scale(round(sum(c.usd), 12)) as usd, sum(t.count) as tokens,
+        bool_and(c.usd is not null or t.count is null) as is_priced
+    into v_used
+    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
+        devart_private.other_model_cost(p_call.project_id, p_call.provider, u.model, u.tokens)
+            as c (usd),
+        lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count);
+    update devart.holds h
+    set prices = h.prices || jsonb_strip_nulls(jsonb_build_object(
+        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end))
+    where h.id = p_call.id;
+    return p_usage || jsonb_strip_nulls(jsonb_build_object(
+        'other_models_usd', v_used.usd, 'other_model_token', v_used.tokens));
 end
 $$;
 reset role;
@@ -21336,6 +21373,9 @@ begin
     v_refusal := devart_private.wait_for_budget(
         p_call.task_id, p_call.agent_id, p_call.service_id, null, v_refusal);
     update devart_private.budget_waits w set only_people = true where w.task_id = p_call.task_id;
+    update devart.approvals a
+    set summary = format('Allow %s more paid model calls', v_refusal ->> 'call_limit')
+    where a.id = (v_refusal ->> 'approval_id')::uuid;
     return v_refusal || '{"verdict": "refused"}';
 end
 $$;
@@ -24816,7 +24856,8 @@ begin
                     return jsonb_build_object(
                         'verdict', 'refused', 'code', 'model_not_allowed', 'reason', v_reason);
                 end if;
-                select max(devart_private.other_model_cost(v_deployment.provider, n.name,
+                select max(devart_private.other_model_cost(
+                    v_call.project_id, v_deployment.provider, n.name,
                     jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
                 into v_call.cost_usd
                 from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
@@ -25145,7 +25186,10 @@ begin
         if v_result -> 'objects' <> '[]' then
             perform devart_private.own_provider_objects(v_call, v_result -> 'objects');
         end if;
-        if v_result -> 'prefixes' <> '[]' then
+        if v_result ->> 'continues' is not null then
+            p_usages[v_at] := devart_private.estimate_stored_context(
+                p_usages[v_at], (v_result ->> 'continues')::uuid);
+        elsif v_result -> 'prefixes' <> '[]' then
             p_usages[v_at] := devart_private.estimate_from_earlier_turn(
                 v_call, p_usages[v_at], v_result -> 'prefixes');
         end if;
@@ -34332,8 +34376,27 @@ begin
 end
 $$;
 
--- The runs that this call may repeat, oldest first. Either the model has been asked anew since the
--- run, or the response that asked for the run now leads to other arguments.
+-- Whether a deploy may have asked the customer again for a run that no model requested. Two calls
+-- that one attempt has both made are separate, in whichever order they arrive.
+create or replace function devart_private.may_repeat_for_customer(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_run.asked_by is null and (
+        exists (
+            select from devart.approvals a where a.id = p_run.approval_id and a.detail ? 'approver')
+        or exists (
+            select from devart.task_steps s
+            where s.task_id = p_call.task_id and s.effect = 'wait' and s.attempt > p_run.attempt
+              and s.result ? 'question_id')
+    ) and not exists (
+        select from devart.tool_calls c join devart.tool_calls r using (task_id, attempt)
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and r.digest = p_run.digest)
+$$;
+
+-- The runs that this call may repeat, oldest first. The model or the customer has been asked anew
+-- since the run, or the response that asked for the run now leads to other arguments.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -34350,6 +34413,7 @@ begin
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
             select c.id, c.attempt, c.created_at,
+                devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
             from devart.tool_calls c where c.id = any (v_runs)
         ), diverged as materialized (
@@ -34361,7 +34425,7 @@ begin
                 select e.id from devart_private.responses_of(p_call, a.attempt) e)
         )
         select r.id from runs r
-        where r.attempt in (select d.attempt from diverged d)
+        where r.attempt in (select d.attempt from diverged d) or r.is_for_customer
            or r.is_asked_again and v_to_come < (select count(*) from runs o where o.is_asked_again)
         order by r.created_at);
 end
@@ -34536,7 +34600,10 @@ begin
     v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
         'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
         'similarity', p_decision -> 'similarity'));
-    v_request.summary := case when not p_decision ? 'repeats'
+    v_request.summary := case
+        when p_decision ? 'approver'
+        then v_request.summary || ' again'
+        when not p_decision ? 'repeats'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         else format(
             'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
@@ -36059,18 +36126,23 @@ begin
         from unnest(p_task_ids, p_versions, p_seqs, p_states)
             with ordinality r (task_id, version, seq, state, place)
         left join lateral (
-            select k.status, concat(k.status, k.attempt, ' ', (
+            select k.status, k.attempt, k.retry_count, concat(k.status, k.attempt, ' ', (
                 select a.id from devart.approvals a
                 where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING')
             ) as state
             from devart.tasks k where k.id = r.task_id offset 0) t on true
         left join lateral (
-            -- The task finished with fewer chunks than an earlier attempt had written.
-            select case when f.is_short then h.attempt else h.version end as version,
-                case when f.is_short then h.attempt else h.shown_attempt end as attempt,
-                case when f.is_short then h.chunks else h.shown_chunks end as length
-            from devart_private.streams h,
-                lateral (select t.status = 'DONE' and h.shown_attempt < h.attempt) f (is_short)
+            -- The task finished with fewer chunks than an earlier attempt had written, or with none
+            -- after a failure.
+            select case when f.is_empty then t.attempt when f.is_short then h.attempt
+                    else h.version end as version,
+                case when f.is_empty then t.attempt when f.is_short then h.attempt
+                    else h.shown_attempt end as attempt,
+                case when f.is_empty then 0 when f.is_short then h.chunks
+                    else h.shown_chunks end as length
+            from devart_private.streams h, lateral (
+                select t.status = 'DONE' and h.shown_attempt < h.attempt as is_short,
+                    t.status = 'DONE' and h.attempt < t.attempt and t.retry_count > 0 as is_empty) f
             where h.task_id = r.task_id and r.seq is not null offset 0) s on true
     )
     select r.place, r.new_version, r.is_reset is true, coalesce(c.chunks, '{}'), r.new_state,
@@ -36109,7 +36181,7 @@ $$;
 create or replace function devart.create_access_token(
     task_id uuid, expires_in_seconds int default 900
 )
-returns table (token text, expires_at timestamptz) language plpgsql security definer
+returns table (token text, expires_at timestamptz) language plpgsql security definer rows 1
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_expiry bigint := ceil(extract(epoch from clock_timestamp())) + expires_in_seconds;
