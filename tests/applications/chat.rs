@@ -13,7 +13,9 @@ async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash() -> Result<()
     let db = Database::create().await?;
     add_model(&db.owner, "mock", json!({})).await?;
     let provider = MockProvider::start(0).await?;
-    let gateway = Gateway::start(&db, &provider.url).await?;
+    // As after `make up`.
+    let keyless = [("GATEWAY_PROVIDER_MOCK_KEY", "")];
+    let gateway = Gateway::start_with(&db, &provider.url, &keyless).await?;
     let variables = [("GATEWAY_URL", gateway.url.as_str())];
     let api = Api::start_with(&db.authenticator_url(), &variables).await?;
     let admin = db.person("admin").await?;

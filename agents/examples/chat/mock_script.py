@@ -14,7 +14,7 @@ def direct(messages: list[Any]) -> list[Any]:
     """Return the messages, and one more that dictates the reply."""
     is_result = messages[-1]["role"] == "tool"
     direction = _after_tool(messages) if is_result else _after_customer(messages)
-    return [*messages, {"role": "user", "content": f"mock:strict {direction}"}]
+    return [*messages, {"role": "user", "content": direction}]
 
 
 def _after_customer(messages: list[Any]) -> str:
