@@ -57,6 +57,8 @@ async fn a_customer_confirms_or_declines_the_exact_call() -> Result<()> {
     let task = world.claim().await?;
     let permit = task.ok("/tool-calls", refund(5, 0)).await?;
     assert_eq!(permit["verdict"], "run");
+    let cancel = format!("/api/tasks/{}/cancel", text(&question["task_id"]));
+    refused(browser.post(&cancel, json!({})).await?, 409, "interrupted");
     let call = format!("/tool-calls/{}", text(&permit["call_id"]));
     task.post(&format!("{call}/finish"), json!({}))
         .await?

@@ -173,7 +173,9 @@ async fn a_failed_attempts_text_is_not_the_answer_of_one_that_streams_nothing() 
     let mut reader = Reader::open(&world.app, &failing, "").await?;
     failing.say(0, "a b").await?;
     reader.sees("a b").await?;
-    failing.ok("/fail", json!({"error": "broken"})).await?;
+    failing
+        .ok("/report-failure", json!({"error": "broken"}))
+        .await?;
     world.sql("update devart.tasks set run_at = now()").await?;
     world.db.maintain().await?;
     world.claim().await?.complete("Sorry").await?;

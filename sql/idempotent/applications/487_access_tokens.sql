@@ -76,13 +76,23 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.record_answer(p_task_id, p_question_id, p_answer, 'customer');
 $$;
 
--- Errors: also 55000 the task has ended.
+-- Errors: also 55000 the task has ended, or a cancellation could leave an effect half done.
 create or replace function devart_private.cancel_by_token(p_task_id uuid, p_token text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
     perform devart_private.lock_with_dependents(array[p_task_id], false);
+    if exists (
+        select from devart.tasks t
+        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and s.status = 'RUNNING' and s.effect = 'once'
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'The task is in the middle of an action that cannot be interrupted. Try again later.',
+            '55000');
+    end if;
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Cancelled by the customer.'
