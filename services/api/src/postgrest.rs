@@ -64,7 +64,7 @@ impl Postgrest {
             matches!(base.scheme(), "http" | "https"),
             "API_POSTGREST_URL must begin with http:// or https://"
         );
-        let client = http_client::toward(base.as_str())?.build();
+        let client = http_client::direct(base.as_str())?.build();
         let client = client.context("cannot create the HTTP client for PostgREST")?;
         Ok(Some(Self { client, base }))
     }

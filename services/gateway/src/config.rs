@@ -56,7 +56,7 @@ pub struct Config {
     #[arg(long, env = "GATEWAY_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_clients: usize,
 
-    /// A proxy for providers that are reached by HTTPS.
+    /// A proxy for HTTPS providers and tool servers. Overrides DEVART_PROXY_URL.
     #[arg(long, env = "GATEWAY_PROXY_URL", hide_env_values = true)]
     pub proxy_url: Option<SecretString>,
 

@@ -1,7 +1,7 @@
 //! The entry point. In `main.rs`, it would compile the library's generic code a second time.
 
 use clap::Parser;
-use devart_kit::http_client::install_ring;
+use devart_kit::http_client::{self, install_ring};
 use devart_kit::{memory, shutdown, telemetry};
 
 use crate::config::Config;
@@ -18,6 +18,7 @@ pub async fn main() -> anyhow::Result<()> {
         "" => "info,rmcp=off".to_owned(),
         filter => format!("{filter},rmcp=off"),
     };
+    http_client::check_settings()?;
     telemetry::init_logs(&config.telemetry)?;
     let metrics = telemetry::init_metrics()?;
     let providers = Providers::from_environment(&config)?;

@@ -2,7 +2,6 @@
 //! user can send a key elsewhere.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::error::Error;
 use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue};
 use devart_kit::http_client;
-use reqwest::{Client, Proxy, Response, Url};
+use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
@@ -325,12 +324,7 @@ impl Provider {
 
 /// Why a request failed, without the URL, which may hold a secret.
 pub(crate) fn cause(error: reqwest::Error) -> String {
-    let error = error.without_url();
-    let mut cause: &dyn Error = &error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
-    cause.to_string()
+    http_client::root_cause(&error.without_url())
 }
 
 /// Anthropic's clients take the base URL without `/v1`, and users often leave it out for others.
@@ -343,16 +337,21 @@ fn base_url(text: &str, kind: Kind) -> Option<Url> {
     matches!(url.scheme(), "http" | "https").then_some(url)
 }
 
-pub(crate) fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
-    let mut builder = http_client::toward(base.as_str())?
-        .connect_timeout(CONNECT_TIMEOUT)
-        .read_timeout(Duration::from_secs(config.timeout_seconds));
+/// The proxy and timeouts for a provider or a tool server.
+pub(crate) fn client_builder(url: &Url, config: &Config) -> anyhow::Result<ClientBuilder> {
     let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
-    if let Some(proxy) = proxy.filter(|it| !it.is_empty()) {
-        let proxy = Proxy::https(proxy).ok();
-        builder = builder.proxy(proxy.context("GATEWAY_PROXY_URL is not a valid URL")?);
-    }
-    let client = builder.build();
+    let proxy = proxy.filter(|it| !it.is_empty()).map(Proxy::https);
+    let proxy = proxy
+        .transpose()
+        .ok()
+        .context("GATEWAY_PROXY_URL is not a valid URL")?;
+    Ok(http_client::through(proxy, url.as_str())?
+        .connect_timeout(CONNECT_TIMEOUT)
+        .read_timeout(Duration::from_secs(config.timeout_seconds)))
+}
+
+fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {
+    let client = client_builder(base, config)?.build();
     client.map_err(|error| anyhow!("cannot create an HTTP client: {}", cause(error)))
 }
 

@@ -51,7 +51,7 @@ pub struct Config {
     #[arg(long, env = "GITHUB_API_URL", default_value = OFFICIAL)]
     pub github_api_url: String,
 
-    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
+    /// Proxy URL, such as http://user:password@host:port. Overrides DEVART_PROXY_URL.
     #[arg(long, env = "GITHUB_PROXY_URL", hide_env_values = true)]
     pub github_proxy_url: Option<SecretString>,
 

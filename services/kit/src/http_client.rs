@@ -2,9 +2,11 @@
 //!
 //! A URL may hold a secret (Telegram's holds the bot's token), so no error, no log line and no
 //! Debug output of this module shows one. Redirects are not followed, nor is a request repeated:
-//! whoever sends it knows better whether that is safe. Proxies of the environment are not asked.
+//! whoever sends it knows better whether that is safe. Requests go through DEVART_PROXY_URL;
+//! HTTPS_PROXY is ignored.
 
 mod error;
+mod proxy;
 mod tls;
 
 use std::fmt;
@@ -18,7 +20,8 @@ use secrecy::{ExposeSecret, SecretString};
 use serde::Serialize;
 
 use crate::strong_secret::require_password;
-pub use error::HttpError;
+pub use error::{HttpError, advice, root_cause};
+pub use proxy::DefaultProxy;
 pub use tls::install_ring;
 
 const USER_AGENT: &str = concat!("devart/", env!("CARGO_PKG_VERSION"));
@@ -32,7 +35,7 @@ pub struct HttpOptions {
     pub timeout: Duration,
     /// Longer answers are refused, in bytes.
     pub largest_answer: usize,
-    /// URL of the proxy to go through; none goes straight.
+    /// URL of a proxy to use instead of the default one.
     pub proxy: Option<SecretString>,
 }
 
@@ -76,17 +79,8 @@ impl HttpClient {
         );
         ensure!(base.query().is_none(), "it has a query");
         ensure!(base.fragment().is_none(), "it has a fragment");
-        let is_proxy_https = options
-            .proxy
-            .as_ref()
-            .is_some_and(|it| it.expose_secret().starts_with("https:"));
-        let tls = if is_https || is_proxy_https {
-            tls::trusting_this_machine()?
-        } else {
-            tls::trusting_nobody()
-        };
         Ok(Self {
-            client: build(builder(tls), &options)?,
+            client: build(&base, &options)?,
             base,
             options,
         })
@@ -215,15 +209,50 @@ pub fn local() -> ClientBuilder {
     builder(tls::trusting_nobody())
 }
 
-/// For programs that read an answer as it comes: toward an address for HTTP or HTTPS.
+/// For programs that read a response as it comes: toward an HTTP or HTTPS URL, through the default
+/// proxy.
+///
+/// # Errors
+/// When the proxy's settings are invalid, or this machine trusts no authority for HTTPS.
+pub fn toward(url: &str) -> anyhow::Result<ClientBuilder> {
+    through(None, url)
+}
+
+/// The same with a service's own proxy, which comes before the default one.
+///
+/// # Errors
+/// As [`toward`].
+pub fn through(own: Option<Proxy>, url: &str) -> anyhow::Result<ClientBuilder> {
+    let default = DefaultProxy::from_environment()?;
+    let mut builder = match &default {
+        Some(proxy) if proxy.url.scheme() == "https" => direct("https:")?,
+        _ => direct(url)?,
+    };
+    let default = default.map(|it| Proxy::custom(move |url| it.url_for(url).cloned()));
+    for proxy in own.into_iter().chain(default) {
+        builder = builder.proxy(proxy);
+    }
+    Ok(builder)
+}
+
+/// The same without any proxy.
 ///
 /// # Errors
 /// When this machine trusts no authority for HTTPS.
-pub fn toward(url: &str) -> anyhow::Result<ClientBuilder> {
+pub fn direct(url: &str) -> anyhow::Result<ClientBuilder> {
     match url.starts_with("https:") {
         true => Ok(builder(tls::trusting_this_machine()?)),
         false => Ok(local()),
     }
+}
+
+/// For a service's startup, so that a mistake is not blamed on the first URL that is used.
+///
+/// # Errors
+/// When the proxy's settings or SSL_CERT_FILE are invalid.
+pub fn check_settings() -> anyhow::Result<()> {
+    DefaultProxy::from_environment()?;
+    tls::certificate_file().map(drop)
 }
 
 fn builder(tls: rustls::ClientConfig) -> ClientBuilder {
@@ -236,17 +265,22 @@ fn builder(tls: rustls::ClientConfig) -> ClientBuilder {
         .user_agent(USER_AGENT)
 }
 
-fn build(builder: ClientBuilder, options: &HttpOptions) -> anyhow::Result<Client> {
-    let mut builder = builder
+fn build(base: &Url, options: &HttpOptions) -> anyhow::Result<Client> {
+    let builder = match options.proxy.as_ref().map(ExposeSecret::expose_secret) {
+        Some(url) => {
+            require_password("the password at the proxy", url)?;
+            // What would be said of it could repeat it.
+            let proxy = Proxy::all(url).ok();
+            let proxy = proxy.context("the proxy's address cannot be used")?;
+            let is_https = url.starts_with("https:");
+            direct(if is_https { url } else { base.as_str() })?.proxy(proxy)
+        }
+        None => toward(base.as_str())?,
+    };
+    let client = builder
         .connect_timeout(options.connect_timeout)
-        .timeout(options.timeout);
-    if let Some(proxy) = &options.proxy {
-        require_password("the password at the proxy", proxy.expose_secret())?;
-        // What would be said of it could repeat it.
-        let proxy = Proxy::all(proxy.expose_secret()).ok();
-        builder = builder.proxy(proxy.context("the proxy's address cannot be used")?);
-    }
-    let client = builder.build();
+        .timeout(options.timeout)
+        .build();
     client.map_err(|error| anyhow!("cannot create the HTTP client: {}", error::causes(error)))
 }
 

@@ -12,7 +12,7 @@ use lettre::transport::smtp::response::{Category, Code, Severity};
 use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::http_client::install_ring;
+use crate::http_client::{advice, install_ring};
 use crate::strong_secret::require_password;
 pub use address::address;
 pub use template::{Letter, Mail};
@@ -82,7 +82,10 @@ impl Mailer {
         let sent = self.transport.send(message).await;
         sent.map(drop).map_err(|error| MailError {
             is_final: error.status().is_some_and(is_about_the_letter),
-            reason: error.to_string(),
+            reason: match advice(&error) {
+                Some(advice) => format!("{error} ({advice})"),
+                None => error.to_string(),
+            },
         })
     }
 

@@ -17,7 +17,7 @@ use crate::config::{PoolArgs, TelemetryArgs};
 use crate::db::{self, Database};
 use crate::endpoint::{self, ReadyCheck};
 use crate::health::database_problem;
-use crate::http_client::install_ring;
+use crate::http_client::{self, install_ring};
 use crate::outbox::{self, OutboxHandler, OutboxOptions};
 use crate::startup_check::StartupCheck;
 use crate::{memory, shutdown, telemetry};
@@ -69,6 +69,7 @@ impl Sidecar {
     pub fn start(args: SidecarArgs, application: &str) -> anyhow::Result<Self> {
         memory::give_big_blocks_back();
         install_ring();
+        http_client::check_settings()?;
         telemetry::init_logs(&args.telemetry)?;
         let metrics = telemetry::init_metrics()?;
         let shutdown = shutdown::on_signal()?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use clap::Parser;
+use devart_kit::http_client::DefaultProxy;
 use devart_kit::sidecar::SidecarArgs;
 use devart_kit::strong_secret::require_secret;
 use kube::config::{KubeConfigOptions, Kubeconfig};
@@ -94,8 +95,14 @@ impl Config {
             )
         })?;
         if !has_proxy {
-            // Those of the environment (HTTPS_PROXY) are not asked.
-            login.proxy_url = None;
+            // This replaces the proxy that kube took from HTTPS_PROXY.
+            login.proxy_url = match DefaultProxy::from_environment()? {
+                Some(proxy) => {
+                    let url = proxy.url_for(&login.cluster_url.to_string().parse()?);
+                    url.map(|it| it.as_str().parse()).transpose()?
+                }
+                None => None,
+            };
         }
         Ok(login)
     }

@@ -43,7 +43,7 @@ pub struct Config {
     #[arg(long, env = "OPENAI_BASE_URL", default_value = "")]
     pub openai_base_url: String,
 
-    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
+    /// Proxy URL, such as http://user:password@host:port. Overrides DEVART_PROXY_URL.
     #[arg(long, env = "OPENAI_PROXY_URL", hide_env_values = true)]
     pub openai_proxy_url: Option<SecretString>,
 

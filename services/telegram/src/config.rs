@@ -40,7 +40,7 @@ pub struct Config {
     #[arg(long, env = "TELEGRAM_API_URL", default_value = OFFICIAL)]
     pub telegram_api_url: String,
 
-    /// Proxy URL, such as http://user:password@host:port. HTTPS_PROXY is ignored.
+    /// Proxy URL, such as http://user:password@host:port. Overrides DEVART_PROXY_URL.
     #[arg(long, env = "TELEGRAM_PROXY_URL", hide_env_values = true)]
     pub telegram_proxy_url: Option<SecretString>,
 

@@ -116,10 +116,7 @@ impl Api {
         let unreachable = |error: reqwest::Error| Failure {
             status: None,
             code: String::new(),
-            detail: format!(
-                "cannot reach {url}: {}",
-                anyhow::Error::new(error).root_cause()
-            ),
+            detail: format!("cannot reach {url}: {}", http_client::root_cause(&error)),
         };
         let response = request.send().await.map_err(unreachable)?;
         let status = response.status();

@@ -5,12 +5,10 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use devart_kit::http_client;
 use reqwest::header::{HeaderName, HeaderValue};
 use reqwest::redirect::{Action, Attempt, Policy};
-use reqwest::{Client, Proxy, StatusCode, Url};
+use reqwest::{Client, StatusCode, Url};
 use rmcp::model::{
     ClientJsonRpcMessage, ClientRequest, ErrorData, JsonRpcMessage, PingRequest, RequestId,
 };
@@ -19,15 +17,14 @@ use rmcp::transport::streamable_http_client::{
     StreamableHttpClient, StreamableHttpError, StreamableHttpPostResponse as Posted,
     StreamableHttpResponseLimits as Limits,
 };
-use secrecy::ExposeSecret;
 use uuid::Uuid;
 
 use crate::config::Config;
+use crate::providers::client_builder;
 
 /// A longer message is not read. Above the largest result, which gets an error of its own.
 pub const LARGEST_MESSAGE: usize = 32 * 1024 * 1024;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const MOST_REDIRECTS: usize = 5;
 
 pub type Error = StreamableHttpError<reqwest::Error>;
@@ -38,15 +35,8 @@ pub struct Http(Client);
 
 impl Http {
     pub fn new(url: &str, config: &Config) -> anyhow::Result<Self> {
-        let mut builder = http_client::toward(Url::parse(url)?.as_str())?
-            .connect_timeout(CONNECT_TIMEOUT)
-            .read_timeout(Duration::from_secs(config.timeout_seconds))
-            .redirect(Policy::custom(redirect));
-        let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
-        if let Some(proxy) = proxy.filter(|it| !it.is_empty()) {
-            builder = builder.proxy(Proxy::https(proxy)?);
-        }
-        Ok(Self(builder.build()?))
+        let builder = client_builder(&Url::parse(url)?, config)?;
+        Ok(Self(builder.redirect(Policy::custom(redirect)).build()?))
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
+use devart_kit::http_client::root_cause;
 use rmcp::model::Tool;
 use rmcp::service::{ClientInitializeError, ServiceError};
 use tokio::sync::OnceCell;
@@ -133,12 +134,12 @@ impl Server {
             (Some(ClientInitializeError::TransportError { error, .. }), _)
             | (_, Some(ServiceError::TransportSend(error))) => match error.error.downcast_ref() {
                 // This variant does not report its source.
-                Some(http::Error::Client(error)) => anyhow::Chain::new(error).last(),
-                _ => anyhow::Chain::new(error).last(),
+                Some(http::Error::Client(error)) => Some(root_cause(error)),
+                _ => Some(root_cause(error)),
             },
             _ => None,
         };
-        let mut text = transport.unwrap_or(error.root_cause()).to_string();
+        let mut text = transport.unwrap_or_else(|| error.root_cause().to_string());
         if let Some(url) = self.config.url.as_deref().filter(|_| self.http.is_some()) {
             text = text.replace(url, &self.name);
         }

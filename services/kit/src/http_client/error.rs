@@ -3,6 +3,8 @@
 use std::error::Error;
 use std::time::Duration;
 
+use anyhow::Chain;
+
 /// Why an exchange failed. Each reads as the end of a sentence that begins with the server's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HttpError {
@@ -26,11 +28,55 @@ pub enum HttpError {
 /// What an error of the library says, with its causes but without the URL.
 pub(super) fn causes(error: reqwest::Error) -> String {
     let error = error.without_url();
-    let mut cause: Option<&(dyn Error + 'static)> = Some(&error);
-    let mut words = Vec::new();
-    while let Some(error) = cause {
-        words.push(error.to_string());
-        cause = error.source();
-    }
-    words.join(": ")
+    let words: Vec<String> = Chain::new(&error).map(ToString::to_string).collect();
+    with_advice(words.join(": "), &error)
 }
+
+/// The innermost cause of a failed request, with [`advice`] if there is any.
+pub fn root_cause(error: &(dyn Error + 'static)) -> String {
+    let root = Chain::new(error).next_back().unwrap_or(error);
+    with_advice(root.to_string(), error)
+}
+
+/// What to do if a request failed because of a certificate or the proxy. It names no host, so any
+/// user may read it.
+pub fn advice(error: &(dyn Error + 'static)) -> Option<&'static str> {
+    Chain::new(error).find_map(|cause| {
+        let text = cause.to_string();
+        let known = ADVICE.iter().find(|(sign, _)| text.contains(sign));
+        known.map(|(_, advice)| *advice)
+    })
+}
+
+fn with_advice(text: String, error: &(dyn Error + 'static)) -> String {
+    match advice(error) {
+        Some(advice) => format!("{text} ({advice})"),
+        None => text,
+    }
+}
+
+/// Matched by text, because hyper does not export the type of its tunnel's errors.
+const ADVICE: [(&str, &str); 5] = [
+    (
+        "invalid peer certificate: UnknownIssuer",
+        "its TLS certificate is not trusted; add the CA that issued it to SSL_CERT_FILE",
+    ),
+    (
+        "invalid peer certificate",
+        "its TLS certificate is not valid; check its host name, its dates, and its CA in \
+         SSL_CERT_FILE",
+    ),
+    (
+        "tunnel error: proxy authorization required",
+        "the proxy requires a valid user name and password in its URL, DEVART_PROXY_URL by default",
+    ),
+    (
+        "tunnel error: unsuccessful",
+        "the proxy refused the host or cannot reach it; allow it there, or list it in \
+         DEVART_NO_PROXY",
+    ),
+    (
+        "tunnel error",
+        "the connection to the proxy failed; check its URL, DEVART_PROXY_URL by default",
+    ),
+];

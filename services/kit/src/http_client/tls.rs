@@ -1,7 +1,11 @@
 //! TLS by rustls with ring, which is the only crypto library of the workspace.
 
-use anyhow::ensure;
+use std::{env, fs};
+
+use anyhow::{Context, ensure};
 use rustls::crypto::ring;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 
 /// Makes ring what every library of this process uses that does not choose for itself.
@@ -10,19 +14,38 @@ pub fn install_ring() {
     let _ = ring::default_provider().install_default();
 }
 
-/// Trusts the authorities of this machine, or of the file that SSL_CERT_FILE names.
+/// Trusts the authorities of this machine, or those in SSL_CERT_FILE and SSL_CERT_DIR.
 ///
 /// # Errors
 /// When there are none.
 pub(super) fn trusting_this_machine() -> anyhow::Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
-    let (taken, _) =
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots.add_parsable_certificates(certificate_file()?);
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     ensure!(
-        taken > 0,
-        "this machine has no CA certificates (Debian: apt-get install ca-certificates)"
+        !roots.is_empty(),
+        "this machine has no CA certificates (Debian: apt-get install ca-certificates), or \
+         SSL_CERT_FILE or SSL_CERT_DIR is set and empty"
     );
     Ok(trusting(roots))
+}
+
+/// The certificates in SSL_CERT_FILE. `rustls_native_certs` reads it too, but silently skips a file
+/// in another format, and a certificate after a byte order mark.
+pub(super) fn certificate_file() -> anyhow::Result<Vec<CertificateDer<'static>>> {
+    let Some(path) = env::var_os("SSL_CERT_FILE").filter(|it| !it.is_empty()) else {
+        return Ok(Vec::new());
+    };
+    let name = path.display();
+    let bytes = fs::read(&path).with_context(|| format!("SSL_CERT_FILE: cannot read {name}"))?;
+    let text = String::from_utf8_lossy(&bytes).replace('\u{feff}', "");
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
+    found.ok().filter(|it| !it.is_empty()).with_context(|| {
+        format!(
+            "SSL_CERT_FILE: {name} must hold PEM certificates (-----BEGIN CERTIFICATE-----) in \
+             UTF-8. Convert a DER file with `openssl x509 -inform der -in FILE`"
+        )
+    })
 }
 
 /// Takes no certificate.

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use devart_kit::http_client;
 use devart_kit::reconnect::Pauses;
 use futures::stream::FuturesUnordered;
@@ -44,7 +44,8 @@ async fn connect(api: &Api) -> Result<WebSocketStream<Upgraded>> {
         .header("upgrade", "websocket")
         .header("sec-websocket-version", "13")
         .header("sec-websocket-key", generate_key());
-    let response = request.send().await.map_err(reqwest::Error::without_url)?;
+    let response = request.send().await.map_err(reqwest::Error::without_url);
+    let response = response.map_err(|error| anyhow!(http_client::root_cause(&error)))?;
     let status = response.status();
     ensure!(
         status == StatusCode::SWITCHING_PROTOCOLS,

@@ -96,8 +96,8 @@ impl Sender {
                     }
                 }
                 Err(error) => {
-                    let cause = anyhow::Error::new(error.without_url());
-                    (format!("cannot reach the trace backend: {cause:#}"), None)
+                    let cause = http_client::root_cause(&error.without_url());
+                    (format!("cannot reach the trace backend: {cause}"), None)
                 }
             };
             let pause = pauses.after(Duration::ZERO).max(after.unwrap_or_default());

@@ -57,7 +57,7 @@ impl Sender {
     pub fn new(guard: Guard, links: Links) -> Result<Self> {
         let guard = Arc::new(guard);
         // This client follows no redirect and uses no proxy. Either would bypass the guard.
-        let client = http_client::toward("https:")?
+        let client = http_client::direct("https:")?
             .dns_resolver(Arc::clone(&guard))
             .timeout(TIMEOUT)
             .build()?;
