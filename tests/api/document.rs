@@ -189,6 +189,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/users/{id}", "get delete"),
         ("/api/users/{id}/role", "get put"),
         ("/api/audit", "get"),
+        ("/api/audit/csv", "get"),
         ("/api/ids/{short_id}", "get"),
         ("/api/outbox", "get"),
         ("/api/outbox/replay", "post"),

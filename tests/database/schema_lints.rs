@@ -164,7 +164,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.agent_activity devart.agent_keys devart.costs_by_kind devart.health
          devart.item_figures devart.overview devart.settings devart.task_costs devart.task_counts
-         devart.cost_report devart.reads_shared_costs devart.shared_services devart.usage_by",
+         devart.cost_report devart.cost_report_project
+         devart.reads_shared_costs devart.shared_services devart.usage_by",
         "adds up only for who may see it, from sums that policies would have read row by row",
     ),
     (
@@ -206,7 +207,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
-        "devart.audit_entries devart.invite_user devart.outbox_rows devart.purge_outbox
+        "devart.audit_report
+         devart.audit_entries devart.invite_user devart.outbox_rows devart.purge_outbox
          devart.billing_users devart.create_project devart.list_project_members
          devart.set_billing_user devart.set_project_member devart.update_project
          devart.group_roles devart.set_group_role devart.set_user_suspended devart.suspended_users

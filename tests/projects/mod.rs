@@ -1,6 +1,7 @@
 //! Projects: several teams in one installation.
 
 mod approvals;
+mod audit;
 mod cli;
 mod creation;
 mod gateway;

@@ -72,6 +72,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "key create laptop",
             "service-account add ci --role supervisor --scope tasks",
             "token --role viewer --hours 1",
+            "audit --since 2027-01-01 --actor ada@example.org",
         ],
     ),
     (

@@ -14,8 +14,8 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, backup, budget, call, costs, github, group, key, knowledge, limit, login,
-    marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
+    agent, approval, audit, backup, budget, call, costs, github, group, key, knowledge, limit,
+    login, marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
     service_account, settings, slack, stop, task, telegram, token, tool, user, webhook, whoami,
     why, workflow,
 };
@@ -166,6 +166,8 @@ enum Command {
     Resume(stop::Resume),
     /// Show costs, forecasts and anomalies, or the cost of one task
     Costs(costs::Costs),
+    /// List or export the audit log
+    Audit(audit::Audit),
     /// Explain why a task has not finished, or list stuck tasks
     Why(why::Why),
 }
@@ -255,6 +257,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Pause(it) => stop::pause(&it).await,
         Command::Resume(it) => stop::resume(&it).await,
         Command::Costs(it) => costs::run(&it).await,
+        Command::Audit(it) => audit::run(&it).await,
         Command::Why(it) => why::run(&it).await,
     }
 }

@@ -57,7 +57,7 @@ fn of_deferral(alert: &DeferralAlert) -> Text {
         .plain(format!(
             " is rate-limited from {since} until {until} UTC\nby "
         ))
-        .code(&alert.actor);
+        .code(actor(&alert.actor).as_str());
     match &alert.reason {
         Some(reason) => text.plain("\n").excerpt(reason, LONGEST_REASON),
         None => text,
@@ -177,9 +177,19 @@ fn of_silent_runner(silent: &SilentRunner) -> Text {
         .plain("\nits sandboxes are not being monitored")
 }
 
+fn actor(stored: &str) -> String {
+    match stored.strip_prefix("role:") {
+        Some("devart_gateway") => "the gateway".to_owned(),
+        Some(role) => format!("database user {role}"),
+        None => stored.to_owned(),
+    }
+}
+
 /// What was stopped, by whom, why, and what follows.
 fn of_stop(alert: &StopAlert) -> Text {
-    let text = stop_headline(alert).plain("\nby ").code(&alert.actor);
+    let text = stop_headline(alert)
+        .plain("\nby ")
+        .code(actor(&alert.actor).as_str());
     let text = match &alert.reason {
         Some(reason) => text.plain("\n").excerpt(reason, LONGEST_REASON),
         None => text,
@@ -444,12 +454,12 @@ mod tests {
     fn a_stop_says_what_by_whom_and_why() {
         assert_eq!(
             stop("stopped", "all", None, Some("spends\u{202E}too much")).to_string(),
-            "⛔ Everything is stopped\nby role:postgres\nspends too much\n\
+            "⛔ Everything is stopped\nby database user postgres\nspends too much\n\
              running tasks may finish; no new work starts"
         );
         assert_eq!(
             stop("resumed", "agent", Some("coder"), None).to_string(),
-            "▶️ The agent coder is resumed\nby role:postgres"
+            "▶️ The agent coder is resumed\nby database user postgres"
         );
         let run = stop("stopped", "run", None, None).to_string();
         let start = "⛔ The run 01890000-0000-7000-8000-000000000001 is paused\n";

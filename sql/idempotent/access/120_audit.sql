@@ -12,9 +12,12 @@ begin
         when 'marketplace_items' then (p_row ->> 'publisher_project_id')::uuid
         when 'agent_api_keys' then (
             select a.project_id from devart.agents a where a.id = (p_row ->> 'agent_id')::uuid)
-        when 'service_account_keys' then (
-            select a.project_id from devart.service_accounts a
-            where a.id = (p_row ->> 'account_id')::uuid)
+        -- Keys are deleted after their account, so only the log still knows its project.
+        when 'service_account_keys' then coalesce(
+            (select a.project_id from devart.service_accounts a
+             where a.id = (p_row ->> 'account_id')::uuid),
+            (select p.id from devart.audit_log l join devart.projects p on p.id = l.project_id
+             where l.row_id = p_row ->> 'account_id' limit 1))
         when 'acknowledged_failures' then (
             select t.project_id from devart.tasks t where t.id = (p_row ->> 'id')::uuid)
         when 'service_prices' then (
@@ -22,6 +25,14 @@ begin
             where s.id = (p_row ->> 'service_id')::uuid)
     end, devart.default_project());
 end
+$$;
+
+-- Whether an update changed more than the record of when and by whom the row was written.
+create or replace function devart_private.is_change(p_before jsonb, p_after jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_before - k is distinct from p_after - k
+    from (values ('{created_at,updated_at,updated_by}'::text[])) stamps (k)
 $$;
 
 create or replace function devart_private.audit()
@@ -32,6 +43,9 @@ declare
     v_before jsonb := case when tg_op <> 'INSERT' then to_jsonb(old) - 'key_sha256' end;
     v_after jsonb := case when tg_op <> 'DELETE' then to_jsonb(new) - 'key_sha256' end;
 begin
+    if tg_op = 'UPDATE' and not devart_private.is_change(to_jsonb(old), v_row) then
+        return null;
+    end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name,
             coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id',

@@ -24,6 +24,8 @@ comment on function devart.model_call_bodies is
     'or if they were not stored or have expired.';
 comment on function devart.cost_report is
     'Returns spending by project, user, key, model, month, day or tag.';
+comment on function devart.cost_report_project is
+    'Returns the one project that cost_report covers with these arguments, or null for all.';
 comment on function devart.usage_by is
     'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
     'workflow, kind and unit.';

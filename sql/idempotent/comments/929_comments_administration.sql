@@ -32,6 +32,9 @@ comment on function devart.service_account_keys is
     'Lists the ids and expiry times of a service account''s live keys, never the keys themselves.';
 comment on function devart.delete_service_account is
     'Deletes a service account and revokes its keys.';
+comment on function devart.audit_report is
+    'Lists audit log entries with names and summaries, newest first, by UTC day, actor and '
+    'resource. For admins.';
 comment on function devart.audit_entries is
     'Lists audit log entries that match all non-null filters, newest first. For admins.';
 comment on function devart.settings is

@@ -1,5 +1,18 @@
 -- Cost reports by project, user, key, model, month and tag.
 
+-- The one project that cost_report covers with these arguments, or null if it covers all.
+create or replace function devart.cost_report_project(
+    groups text[], all_projects boolean default null
+)
+returns text language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select p.name::text from devart.projects p
+    where p.id = (select devart.current_project())
+      -- A billing user without a role has no project of their own to report on.
+      and (devart.reads_all_costs() and coalesce(all_projects, 'project' = any (groups)
+          or devart.my_user_id() is not null and devart.get_my_role() is null)) is not true
+$$;
+
 -- groups: any of project, user, key, model, month and day, and either customer or one tag:NAME,
 -- whose value is in the column tag. Columns that are not asked for are null. Grouping by project
 -- covers all projects for those who read all costs, unless all_projects is false.
@@ -23,7 +36,8 @@ declare
     v_reads_all constant boolean := devart.reads_all_costs();
     v_role constant devart.app_role := devart.get_my_role();
     v_me constant uuid := devart.my_user_id();
-    v_project_id uuid := devart.current_project();
+    v_only constant text := devart.cost_report_project(groups, all_projects);
+    v_project_id constant uuid := case when v_only is not null then devart.current_project() end;
 begin
     if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
        or groups = '{}' then
@@ -37,10 +51,9 @@ begin
     elsif v_role is null and not v_reads_all then
         return;
     end if;
-    -- A billing user without a role has no project of their own to report on.
-    if v_reads_all and coalesce(
-        all_projects, 'project' = any (groups) or v_me is not null and v_role is null) then
-        v_project_id := null;
+    -- The API says so in its response.
+    if v_only is not null and all_projects is null and session_user <> 'authenticator' then
+        raise notice 'This report covers only the project "%".', v_only;
     end if;
     return query
     select p.name, g.user_id, u.email::text, g.key_id, k.name, s.name::text, g.month, g.day, g.tag,

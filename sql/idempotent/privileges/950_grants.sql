@@ -176,6 +176,7 @@ grant execute on function
     devart.agent_keys(uuid), devart.agent_activity(uuid[], timestamptz),
     devart.snooze(uuid, timestamptz), devart.saved_views(), devart.save_view(text, text, text),
     devart.delete_view(uuid), devart.audit_entries(text, text, text, bigint, int),
+    devart.audit_report,
     devart.outbox_rows(text, boolean, bigint, int), devart.replay_outbox(text, bigint[]),
     devart.purge_outbox(text, bigint[]), devart.users(),
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
@@ -406,7 +407,8 @@ grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
 grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
-grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service,
+grant execute on function devart.cost_report, devart.cost_report_project,
+    devart.set_member_budget, devart.share_service,
     devart.update_budget_defaults
     to authenticated;
 grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;

@@ -28,6 +28,9 @@ create or replace function devart_private.audit_webhook()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if new is not distinct from old then
+        return null;
+    end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name, coalesce(new.id, old.id),
             case when tg_op <> 'INSERT' then devart_private.webhook_json(old) end,

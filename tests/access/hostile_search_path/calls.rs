@@ -138,7 +138,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.agent_activity(array['{agent}']::uuid[]), devart.agent_keys('{agent}')"),
     ("authenticated", "select devart.snooze('{agent}', now() + interval '1 hour')"),
     ("authenticated", "select devart.delete_view(devart.save_view('tasks', 'mine', '')), devart.saved_views()"),
-    ("authenticated", "select devart.audit_entries(), devart.outbox_rows(), devart.replay_outbox('t'), devart.purge_outbox('t')"),
+    ("authenticated", "select devart.audit_entries(), devart.audit_report(), devart.outbox_rows(), devart.replay_outbox('t'), devart.purge_outbox('t')"),
     ("authenticated", "select devart.waits_for(t.id), devart.replay_task(t.id) from devart.tasks t where t.title = 'open'"),
     ("authenticated", "select devart.task_messages(t.id) from devart.tasks t where t.title = 'open'"),
     ("authenticated", "select devart.change_tasks(array[t.id], 'cancel') from devart.tasks t where t.replay_of is not null"),
@@ -357,7 +357,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.set_member_budget(50), devart.share_service('{service}')"),
     ("authenticated", "select devart.update_budget_defaults(pg_catalog.jsonb_build_object('customer_budget_usd', 5))"),
     ("devart_owner", "select devart_private.release_unsent_calls('{}', 1)"),
-    ("authenticated", "select devart.cost_report('{user,key,month,tag:a}')"),
+    ("authenticated", "select devart.cost_report('{user,key,month,tag:a}'), devart.cost_report_project('{user}')"),
     ("authenticated", "select devart.reads_shared_costs(), devart.shared_services()"),
     ("devart_agent", "select devart.my_budgets()"),
     ("devart_agent", "select devart.yield_tool_call('{message}', '{token}', c.call_id), devart.finish_tool_call('{message}', '{token}', c.call_id, '1')

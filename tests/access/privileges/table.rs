@@ -318,6 +318,11 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.delete_view('{task}')", "-+++-------"),
     ("select devart.audit_entries()", "---+-----+-"),
+    ("select devart.audit_report()", "---+-----+-"),
+    (
+        "select devart.cost_report_project('{model}')",
+        "-+++----+++",
+    ),
     ("select devart.webhook_endpoints()", "---+-----+-"),
     ("select devart.webhook_messages('{own}')", "---+-----+-"),
     (

@@ -209,6 +209,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ),
     ("DELETE", "/api/me/views/{task}", "", "-+++-------"),
     ("GET", "/api/audit", "", "---+-----+-"),
+    ("GET", "/api/audit/csv", "", "---+-----+-"),
     ("GET", "/api/webhook-endpoints", "", "---+-----+-"),
     (
         "POST",

@@ -22,6 +22,11 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("set_item_status.status", "'deprecated'"),
     ("reset_setting.key", "'retry_base_seconds'"),
     ("cost_report.groups", "'{project}'"),
+    ("cost_report_project.groups", "'{project}'"),
+    ("audit_report.only_actor", "null"),
+    ("audit_report.only_table", "null"),
+    ("audit_report.only_row", "null"),
+    ("audit_report.before_id", "null"),
     ("set_member_budget.budget_usd", "50"),
     (
         "update_budget_defaults.changes",

@@ -2,6 +2,7 @@
 
 mod budgets;
 mod excess;
+mod exports;
 mod reports;
 mod services;
 

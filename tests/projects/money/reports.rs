@@ -6,6 +6,7 @@ use serde_json::json;
 use super::Company;
 use crate::money::costs::add_up;
 use crate::support::api::Api;
+use crate::support::caller::JWT_SECRET;
 use crate::support::cli::{Folder, Ran, run, without_database};
 use crate::support::{Caller, run_sql};
 
@@ -139,4 +140,50 @@ async fn a_task_is_an_outlier_only_among_those_of_its_project() -> Result<()> {
         ),
     ])
     .await
+}
+
+#[tokio::test]
+async fn a_report_covers_all_projects_or_names_the_one_that_it_covers() -> Result<()> {
+    let it = Company::create().await?;
+    let api = Api::start(&it.db).await?;
+    it.charge(&it.support, 2).await?;
+    it.charge(&it.sales, 40).await?;
+    let clone = Folder::new()?;
+    let (database, url) = (it.db.url(), &api.url);
+    let env =
+        format!("DATABASE_URL='{database}'\nAPI_URL='{url}'\nSUPABASE_JWT_SECRET='{JWT_SECRET}'\n");
+    clone.write(".devart/env", env)?;
+    let in_clone = |line: &str| {
+        let words: Vec<&str> = line.split(' ').collect();
+        run(without_database(&clone, &words)?.env("DEVART_ROOT", clone.path("")))
+    };
+    let all = in_clone("costs --by project --csv")?.ok();
+    assert_eq!(
+        all.stdout,
+        "project,calls,spent_usd\nsales,1,40.000000\nsupport,1,2.000000\n"
+    );
+    assert!(!all.stderr.contains("covers only"), "{}", all.stderr);
+    for line in [
+        "costs",
+        "costs --by model",
+        "costs --by day --csv",
+        "budget list",
+        "audit",
+    ] {
+        let note = in_clone(line)?.ok().stderr;
+        assert!(note.contains("only the project default"), "{line}: {note}");
+        let note = devart(&api, it.sales.admin, line)?.ok().stderr;
+        assert!(note.contains("only the project sales"), "{line}: {note}");
+    }
+    let member = api.client(it.sales.admin);
+    for path in [
+        "charges",
+        "audit",
+        "analytics/report",
+        "analytics/service-usage",
+    ] {
+        let file = member.get(&format!("/api/{path}/csv")).await?;
+        assert_eq!(file.header("x-devart-only-project"), "sales", "{path}");
+    }
+    Ok(())
 }

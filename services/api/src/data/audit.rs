@@ -7,8 +7,8 @@ use crate::model::audit::{AuditEntry, AuditFilter};
 
 const LIST: &str = "
     select id, at, actor, action, table_name, row_id, devart.readable_json(before) as before,
-           devart.readable_json(after) as after
-    from devart.audit_entries(table_name => ";
+           devart.readable_json(after) as after, project, actor_name, summary, name, changes, names
+    from devart.audit_report(only_table => ";
 
 impl Listed for AuditEntry {
     type Place = i64;
@@ -27,11 +27,17 @@ pub async fn list(
     let mut query = QueryBuilder::new(LIST);
     query
         .push_bind(filter.table_name.clone())
-        .push(", row_id => ")
+        .push(", only_row => ")
         .push_bind(filter.row_id.clone())
-        .push(", actor => ")
+        .push(", only_actor => ")
         .push_bind(filter.actor.clone())
-        .push(", before => ")
+        .push(", since => ")
+        .push_bind(filter.since)
+        .push(", until => ")
+        .push_bind(filter.until)
+        .push(", all_projects => ")
+        .push_bind(filter.all_projects)
+        .push(", before_id => ")
         .push_bind(filter.cursor)
         .push(", max_rows => ")
         .push_bind(limit.rows() as i32)

@@ -45,3 +45,15 @@ pub async fn list(
     let query = QueryBuilder::with_arguments(REPORT, arguments);
     page(db, query, filter.cursor, limit).await
 }
+
+/// The project that a report is limited to.
+pub async fn only_project(
+    db: &mut PgConnection,
+    filter: &ReportFilter,
+) -> sqlx::Result<Option<String>> {
+    sqlx::query_scalar("select devart.cost_report_project($1, $2)")
+        .bind(filter.groups())
+        .bind(filter.all_projects)
+        .fetch_one(db)
+        .await
+}

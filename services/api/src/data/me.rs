@@ -18,6 +18,15 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Me> {
     sqlx::query_as(ME).bind(id).fetch_one(db).await
 }
 
+/// The name of the request's project, if the caller has access to it.
+pub async fn project(db: &mut PgConnection) -> sqlx::Result<Option<String>> {
+    sqlx::query_scalar(
+        "select name::text from devart.my_projects() where id = devart.current_project()",
+    )
+    .fetch_optional(db)
+    .await
+}
+
 /// Whether the calling person is linked to somebody at Telegram.
 pub async fn has_telegram_link(db: &mut PgConnection) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.has_telegram_link()")

@@ -32,6 +32,22 @@ pub struct Page<T> {
     rows: PhantomData<T>,
 }
 
+impl<T> Page<T> {
+    /// Checks that a page read with [`Limit::OF_REPORT`] is the last one.
+    ///
+    /// # Errors
+    /// 422 when there are more rows.
+    pub fn whole(self) -> ApiResult<Self> {
+        match self.next_cursor {
+            None => Ok(self),
+            Some(_) => Err(ApiError::invalid(
+                "by",
+                "The report exceeds 100,000 rows or 64 MiB. Choose a shorter period or fewer groups.",
+            )),
+        }
+    }
+}
+
 /// How much a page may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limit {
@@ -41,8 +57,20 @@ pub struct Limit {
 }
 
 impl Limit {
-    /// Of what is written into a file. Some lists are summed up and put in order again for each
-    /// page, and in another order once more was spent: a file has to come from few of them.
+    /// For a whole report. Reports are sorted by amount, so spending between two pages would
+    /// repeat some rows and skip others.
+    pub const OF_REPORT: Self = Self {
+        rows: 100_000,
+        bytes: 64 * MAX_BYTES,
+    };
+
+    /// For an export from an SQL function, whose `max_rows` is at most 1,000.
+    pub const OF_FUNCTION: Self = Self {
+        rows: 999,
+        bytes: 4 * MAX_BYTES,
+    };
+
+    /// For an export from a table.
     pub const OF_FILE: Self = Self {
         rows: 10_000,
         bytes: 4 * MAX_BYTES,

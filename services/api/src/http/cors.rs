@@ -54,6 +54,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
         .expose_headers([
             header::RETRY_AFTER,
             header::CONTENT_RANGE,
+            HeaderName::from_static(super::csv::ONLY_PROJECT),
             HeaderName::from_static("x-request-id"),
             // By which supabase-js reads what an error says.
             HeaderName::from_static("x-supabase-api-version"),

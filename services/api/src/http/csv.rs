@@ -1,12 +1,12 @@
-//! A list as CSV: fetched in a few large pages while it is read, so that a slow reader keeps little
-//! memory and no connection to the database.
+//! Lists and reports as CSV. An export is complete, or it fails.
 
+use std::time::Duration;
 use std::{fmt, io};
 
 use axum::body::Body;
 use axum::extract::FromRequestParts;
-use axum::http::header;
 use axum::http::request::Parts;
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use serde::Deserialize;
@@ -19,8 +19,11 @@ use super::url::parse_query;
 use crate::data::page::Page;
 use crate::error::{ApiError, ApiResult};
 
-/// What is longer ends there.
-const MOST_ROWS: usize = 100_000;
+/// The response header of an export that covers only one project.
+pub const ONLY_PROJECT: &str = "x-devart-only-project";
+
+/// The time for the last line of a failed export to leave: an aborted response is not flushed.
+const FLUSH_TIME: Duration = Duration::from_secs(1);
 
 /// With these a cell would be a formula to those who open it: also in the width of East Asian
 /// letters, and behind what is not to be seen, which some programs leave out.
@@ -50,65 +53,112 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for CsvQuery<T> {
     }
 }
 
-/// A list that is read from its beginning.
+/// A list whose cursor stays valid while rows are added.
 pub trait Export: Send + 'static {
     /// What it lists.
     type Row: Send;
+
+    /// The fields to export; all if empty.
+    const COLUMNS: &'static [&'static str] = &[];
 
     /// The page after the one that was given last.
     fn next_page(&mut self) -> impl Future<Output = ApiResult<Page<Self::Row>>> + Send;
 }
 
-/// The whole list, after the names of its columns; nothing where there is no row. What fails on the
-/// way breaks the answer off.
+/// A report that was read in one query. Without `columns`, it has all fields.
+///
+/// # Errors
+/// 422 when the report did not fit into the page.
+pub fn report<T>(
+    page: Page<T>,
+    columns: &[&str],
+    only_project: Option<String>,
+    options: CsvOptions,
+) -> ApiResult<Response> {
+    let text = beginning(&page.whole()?.items, columns, options)?;
+    Ok(response(text.into(), only_project))
+}
+
+/// A list of any length, fetched page by page so that a slow reader holds little memory and no
+/// database connection. A later failure aborts the response, after a line that says so for
+/// clients that keep partial files.
 ///
 /// # Errors
 /// Those of the first page.
-pub async fn answer<E: Export>(mut list: E, options: CsvOptions) -> ApiResult<Response> {
+pub async fn list<E: Export>(
+    mut list: E,
+    only_project: Option<String>,
+    options: CsvOptions,
+) -> ApiResult<Response> {
     let first = list.next_page().await?;
-    let names = first.items.first().map(|row| names(row)).transpose()?;
-    let mut beginning = names.unwrap_or_default() + &lines(&first.items)?;
-    if options.bom == Some(true) && !beginning.is_empty() {
-        beginning.insert(0, '\u{feff}');
-    }
-    let rest = Rest {
-        list,
-        rows: first.items.len(),
-        has_more: first.next_cursor.is_some(),
-    };
-    let rest = stream::try_unfold(rest, |mut rest| async move {
-        let text = rest.next_lines().await.map_err(broken_off)?;
-        Ok::<_, io::Error>(text.map(|text| (text, rest)))
-    });
-    let text = stream::once(async move { Ok::<_, io::Error>(beginning) }).chain(rest);
-    let content_type = [(header::CONTENT_TYPE, "text/csv; charset=utf-8")];
-    Ok((content_type, Body::from_stream(text)).into_response())
+    let text = beginning(&first.items, E::COLUMNS, options)?;
+    let rest = stream::try_unfold(Rest::after(&first, list), Rest::next);
+    let text = stream::once(async move { Ok::<_, io::Error>(text) }).chain(rest);
+    Ok(response(Body::from_stream(text), only_project))
 }
 
-/// What is still to be read.
-struct Rest<E> {
-    list: E,
-    /// How many were read.
-    rows: usize,
-    has_more: bool,
+fn response(body: Body, only_project: Option<String>) -> Response {
+    let mut response = ([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], body).into_response();
+    if let Some(name) = only_project.and_then(|it| HeaderValue::try_from(it).ok()) {
+        response.headers_mut().insert(ONLY_PROJECT, name);
+    }
+    response
+}
+
+/// The header and the first rows.
+fn beginning(rows: &[Box<RawValue>], columns: &[&str], options: CsvOptions) -> ApiResult<String> {
+    let header = match (columns, rows) {
+        ([], []) => return Ok(String::new()),
+        ([], [first, ..]) => names(first)?,
+        _ => line(columns.iter().map(|name| (*name).to_owned())),
+    };
+    let bom = if options.bom == Some(true) {
+        "\u{feff}"
+    } else {
+        ""
+    };
+    Ok(format!("{bom}{header}{}", lines(rows, columns)?))
+}
+
+/// The part of a list that has not been sent.
+enum Rest<E> {
+    Pages(E),
+    Failure(String),
+    Nothing,
 }
 
 impl<E: Export> Rest<E> {
-    /// The lines of the next page.
-    async fn next_lines(&mut self) -> ApiResult<Option<String>> {
-        if !self.has_more || self.rows >= MOST_ROWS {
-            return Ok(None);
+    fn after(page: &Page<E::Row>, list: E) -> Self {
+        match page.next_cursor {
+            Some(_) => Self::Pages(list),
+            None => Self::Nothing,
         }
-        let mut page = self.list.next_page().await?;
-        page.items.truncate(MOST_ROWS - self.rows);
-        self.rows += page.items.len();
-        self.has_more = page.next_cursor.is_some();
-        lines(&page.items).map(Some)
     }
-}
 
-fn broken_off(error: ApiError) -> io::Error {
-    io::Error::other(error.document().to_string())
+    async fn next(self) -> io::Result<Option<(String, Self)>> {
+        match self {
+            Self::Nothing => Ok(None),
+            Self::Pages(list) => Ok(Some(Self::read(list).await.unwrap_or_else(|error| {
+                let why = format!("ERROR: This export is incomplete. {}", error.detail());
+                (line(std::iter::once(why.clone())), Self::Failure(why))
+            }))),
+            Self::Failure(why) => {
+                tokio::time::sleep(FLUSH_TIME).await;
+                Err(io::Error::other(why))
+            }
+        }
+    }
+
+    async fn read(mut list: E) -> ApiResult<(String, Self)> {
+        let page = list.next_page().await?;
+        // The previous page saw another row. Policies hide rows without an error.
+        if page.items.is_empty() {
+            return Err(ApiError::forbidden(
+                "You can no longer read the remaining rows.",
+            ));
+        }
+        Ok((lines(&page.items, E::COLUMNS)?, Self::after(&page, list)))
+    }
 }
 
 /// The members of a JSON object, in their order.
@@ -147,9 +197,13 @@ fn names(row: &RawValue) -> ApiResult<String> {
     Ok(line(members(row)?.into_iter().map(|(name, _)| name)))
 }
 
-fn lines(rows: &[Box<RawValue>]) -> ApiResult<String> {
+fn lines(rows: &[Box<RawValue>], columns: &[&str]) -> ApiResult<String> {
     let lines = rows.iter().map(|row| {
-        let members = members(row)?;
+        let mut members = members(row)?;
+        if !columns.is_empty() {
+            members.retain(|(name, _)| columns.contains(&name.as_str()));
+            members.sort_by_key(|(name, _)| columns.iter().position(|it| *it == name.as_str()));
+        }
         Ok(line(members.into_iter().map(|(_, value)| cell(value))))
     });
     lines.collect()
@@ -191,14 +245,14 @@ mod tests {
     fn members_keep_their_order_and_their_digits() {
         let row = row(r#"{"z": 0.100000, "a": null, "m": [1, 2]}"#);
         assert_eq!(names(&row), Ok("z,a,m\r\n".to_owned()));
-        let lines = lines(&[row]);
+        let lines = lines(&[row], &[]);
         assert_eq!(lines, Ok("0.100000,,\"[1,2]\"\r\n".to_owned()));
     }
 
     #[test]
     fn no_text_is_a_formula_or_another_cell() {
         let rows = [row(r#"{"a": "=1+1", "b": "x\"y", "c": -5}"#)];
-        let written = lines(&rows);
+        let written = lines(&rows, &[]);
         assert_eq!(written, Ok("'=1+1,\"x\"\"y\",-5\r\n".to_owned()));
         for text in ["\t=1", "\n=1", " \u{feff}@a", "＝1", "-1"] {
             assert_eq!(cell(text.into()), format!("'{text}"));

@@ -5,6 +5,7 @@ use serde_json::Value;
 use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 
+use super::analytics::Day;
 use super::scalar::Timestamp;
 
 /// A change that was made.
@@ -12,6 +13,18 @@ use super::scalar::Timestamp;
 pub struct AuditEntry {
     pub id: i64,
     pub at: Timestamp,
+    pub project: Option<String>,
+    #[schema(example = "ada@example.org")]
+    pub actor_name: String,
+    #[schema(example = "Changed member grace@example.org")]
+    pub summary: String,
+    /// The name of the resource.
+    pub name: String,
+    #[schema(example = "role viewer → admin")]
+    pub changes: Option<String>,
+    /// The names of the ids in `before` and `after`.
+    #[schema(value_type = std::collections::HashMap<String, String>)]
+    pub names: Value,
     /// `agent:<id>`, `user:<id>`, `service:<id>` or `role:<name>`.
     pub actor: String,
     /// `insert`, `update` or `delete`.
@@ -31,7 +44,16 @@ pub struct AuditEntry {
 pub struct AuditFilter {
     pub table_name: Option<String>,
     pub row_id: Option<String>,
+    /// An `actor` or `actor_name`, or the name of an agent or service account.
     pub actor: Option<String>,
+    /// The first day, in UTC; from 1970-01-01 to 2999-12-31.
+    #[param(inline)]
+    pub since: Option<Day>,
+    /// The last day, in UTC; from 1970-01-01 to 2999-12-31.
+    #[param(inline)]
+    pub until: Option<Day>,
+    /// For admins of the installation. By default, only the current project is listed.
+    pub all_projects: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
     /// `next_cursor` of the previous page.

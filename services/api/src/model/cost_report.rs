@@ -2,6 +2,7 @@
 
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::value::RawValue;
 use sqlx::FromRow;
 use time::Date;
 use time::format_description::well_known::Iso8601;
@@ -33,6 +34,8 @@ pub struct ReportFilter {
     /// For billing users and admins of the installation, for whom it is the default when grouping
     /// by project.
     pub all_projects: Option<bool>,
+    /// Return all rows at once. Spending between two pages can move a row from one to the other.
+    pub whole: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
     /// `next_cursor` of the previous page.
@@ -71,6 +74,17 @@ impl ReportFilter {
         columns.extend(["calls", "spent_usd"]);
         columns
     }
+}
+
+/// A page of a cost report.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct CostReport {
+    #[schema(value_type = Vec<ReportRow>)]
+    pub items: Vec<Box<RawValue>>,
+    /// Pass it as `cursor` for the next page; null on the last one.
+    pub next_cursor: Option<String>,
+    /// The one project that the report covers; null if it covers all.
+    pub only_project: Option<String>,
 }
 
 /// A row of a cost report. A field is null if the report is not grouped by it, or if the spending

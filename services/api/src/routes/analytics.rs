@@ -10,7 +10,7 @@ use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::ApiResult;
 use crate::http::change::Change;
-use crate::http::csv::{self, CsvOptions, CsvQuery, Export};
+use crate::http::csv::{self, CsvOptions, CsvQuery};
 use crate::http::reply::Reply;
 use crate::http::url::{Id, UrlQuery};
 use crate::model::analytics::{
@@ -68,7 +68,7 @@ async fn service_usage(
 
 /// Export service costs
 ///
-/// As CSV, from the cursor on: 100,000 rows at most, whatever the limit.
+/// As CSV, from the cursor on, whatever the limit. More than 100,000 rows are refused.
 #[utoipa::path(
     get, path = "/api/analytics/service-usage/csv", tag = "analytics",
     params(UsageFilter, CsvOptions),
@@ -79,26 +79,11 @@ async fn export_usage(
     CsvQuery(filter, options): CsvQuery<UsageFilter>,
 ) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
-    csv::answer(AllUsage { session, filter }, options).await
-}
-
-struct AllUsage {
-    session: Session,
-    filter: UsageFilter,
-}
-
-impl Export for AllUsage {
-    type Row = Usage;
-
-    async fn next_page(&mut self) -> ApiResult<Page<Usage>> {
-        // A slow reader may have lost the key since.
-        self.session.recheck().await?;
-        let mut db = self.session.begin().await?;
-        let page = data::analytics::usage(&mut db, &self.filter, Limit::OF_FILE).await?;
-        let cursor = page.next_cursor.as_deref();
-        self.filter.cursor = cursor.and_then(|cursor| cursor.parse().ok());
-        Ok(page)
-    }
+    let mut db = session.begin().await?;
+    let project = data::me::project(&mut db).await?;
+    let page = data::analytics::usage(&mut db, &filter, Limit::OF_REPORT).await?;
+    drop(db);
+    csv::report(page, &[], project, options)
 }
 
 /// Get wasted spend

@@ -2,18 +2,16 @@
 
 use axum::Json;
 use axum::response::Response;
-use serde_json::Value;
-use serde_json::value::RawValue;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::auth::Session;
 use crate::data;
-use crate::data::page::{Limit, Page};
-use crate::error::{ApiError, ApiResult};
-use crate::http::csv::{self, CsvOptions, CsvQuery, Export};
+use crate::data::page::Limit;
+use crate::error::ApiResult;
+use crate::http::csv::{self, CsvOptions, CsvQuery};
 use crate::http::url::UrlQuery;
-use crate::model::cost_report::{ReportFilter, ReportRow};
+use crate::model::cost_report::{CostReport, ReportFilter};
 use crate::openapi::Problems;
 use crate::state::AppState;
 
@@ -28,20 +26,31 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// Grouped by any of project, user, key, model, month, day and tag; most expensive first.
 #[utoipa::path(
     get, path = "/api/analytics/report", tag = "analytics", params(ReportFilter),
-    responses((status = 200, body = Page<ReportRow>), Problems),
+    responses((status = 200, body = CostReport), Problems),
 )]
 async fn report(
     session: Session,
     UrlQuery(filter): UrlQuery<ReportFilter>,
-) -> ApiResult<Json<Page<ReportRow>>> {
+) -> ApiResult<Json<CostReport>> {
     let limit = Limit::new(filter.limit)?;
-    let page = data::cost_report::list(&mut *session.begin().await?, &filter, limit).await?;
-    Ok(Json(page))
+    let mut db = session.begin().await?;
+    let only_project = data::cost_report::only_project(&mut db, &filter).await?;
+    let page = match filter.whole {
+        Some(true) => data::cost_report::list(&mut db, &filter, Limit::OF_REPORT)
+            .await?
+            .whole()?,
+        _ => data::cost_report::list(&mut db, &filter, limit).await?,
+    };
+    Ok(Json(CostReport {
+        items: page.items,
+        next_cursor: page.next_cursor,
+        only_project,
+    }))
 }
 
 /// Export a cost report
 ///
-/// As CSV with the columns of its groups: 100,000 rows at most, whatever the limit.
+/// As CSV with the columns of its groups, whatever the limit. More than 100,000 rows are refused.
 #[utoipa::path(
     get, path = "/api/analytics/report/csv", tag = "analytics",
     params(ReportFilter, CsvOptions),
@@ -52,38 +61,9 @@ async fn export_report(
     CsvQuery(filter, options): CsvQuery<ReportFilter>,
 ) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
-    csv::answer(WholeReport { session, filter }, options).await
-}
-
-struct WholeReport {
-    session: Session,
-    filter: ReportFilter,
-}
-
-impl Export for WholeReport {
-    type Row = ReportRow;
-
-    async fn next_page(&mut self) -> ApiResult<Page<ReportRow>> {
-        // A slow reader may have lost the key since.
-        self.session.recheck().await?;
-        let mut db = self.session.begin().await?;
-        let mut page = data::cost_report::list(&mut db, &self.filter, Limit::OF_FILE).await?;
-        let cursor = page.next_cursor.as_deref();
-        self.filter.cursor = cursor.and_then(|cursor| cursor.parse().ok());
-        let columns = self.filter.columns();
-        for row in &mut page.items {
-            *row = select(row, &columns).map_err(|_| ApiError::internal())?;
-        }
-        Ok(page)
-    }
-}
-
-/// The row with only these fields, in this order.
-fn select(row: &RawValue, columns: &[&str]) -> serde_json::Result<Box<RawValue>> {
-    let row: Value = serde_json::from_str(row.get())?;
-    let fields: Vec<String> = columns
-        .iter()
-        .map(|name| format!("\"{name}\":{}", row[*name]))
-        .collect();
-    RawValue::from_string(format!("{{{}}}", fields.join(",")))
+    let mut db = session.begin().await?;
+    let only_project = data::cost_report::only_project(&mut db, &filter).await?;
+    let page = data::cost_report::list(&mut db, &filter, Limit::OF_REPORT).await?;
+    drop(db);
+    csv::report(page, &filter.columns(), only_project, options)
 }

@@ -40,7 +40,7 @@ async fn list(
 
 /// Export charges
 ///
-/// As CSV, from the cursor on: 100,000 rows at most, whatever the limit.
+/// As CSV: all rows of the current project from the cursor on, whatever the limit.
 #[utoipa::path(
     get, path = "/api/charges/csv", tag = "analytics",
     params(LedgerFilter, CsvOptions),
@@ -52,7 +52,8 @@ async fn export(
 ) -> ApiResult<Response> {
     Limit::new(filter.limit)?;
     let filter = with_service_id(filter, &session).await?;
-    csv::answer(Charges { session, filter }, options).await
+    let project = data::me::project(&mut *session.begin().await?).await?;
+    csv::list(Charges { session, filter }, project, options).await
 }
 
 async fn with_service_id(mut filter: LedgerFilter, session: &Session) -> ApiResult<LedgerFilter> {

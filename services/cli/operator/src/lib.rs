@@ -9,6 +9,7 @@ extern crate devart_common;
 pub mod api;
 pub mod columns;
 pub mod commands;
+pub mod coverage;
 pub mod documents;
 pub mod given_keys;
 pub mod ids;

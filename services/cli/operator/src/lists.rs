@@ -43,7 +43,10 @@ impl List {
         let mut connection = Target::find()?.connect_to_project().await?;
         let query = sqlx::query_scalar(self.sql).bind(filter);
         let items = query.fetch_one(&mut connection).await;
-        let Json(items) = items.map_err(database::explain)?;
+        let Json(items): Json<Vec<Value>> = items.map_err(database::explain)?;
+        if let Some(limit) = filter["limit"].as_i64() {
+            crate::coverage::note_limit(items.len(), limit);
+        }
         connection.close().await?;
         Ok(items)
     }
@@ -64,7 +67,7 @@ pub const STUCK: List = List {
         "select task_id as id, 'stuck' as kind, title, problem as why, since from devart.stuck
          where exists (select from devart.tasks t
              where t.id = task_id and t.project_id = (select devart.current_project()))
-         order by since limit 100"
+         order by since"
     ),
 };
 
@@ -188,7 +191,7 @@ pub const SANDBOXES: List = List {
         "select id, agent_id, status, image, cost_usd, expires_at, ended_at, reason
          from devart.agent_sandboxes where ($1 ->> 'live' is null or ended_at is null)
            and project_id = (select devart.current_project())
-         order by id desc limit 1000"
+         order by id desc"
     ),
 };
 

@@ -1,6 +1,7 @@
 //! The API as the user of the command line.
 
 mod choice;
+mod csv;
 mod lookup;
 
 use std::fmt;
@@ -164,19 +165,40 @@ impl Remote {
     }
 
     /// The items of a list, across pages. The members of `filter` that are not null are its query
-    /// parameters; `limit` applies to the total.
+    /// parameters; `limit` applies to the total. Tells the user if the limit left items out.
     pub async fn list(&self, path: &str, filter: &Value) -> Result<Vec<Value>> {
+        let (items, has_more) = self.pages(path, filter).await?;
+        if has_more {
+            warn!(
+                "note: only the first {} are listed; there are more",
+                items.len()
+            );
+        }
+        Ok(items)
+    }
+
+    /// As [`Self::list`] without the note, for a lookup.
+    pub async fn first(&self, path: &str, filter: &Value) -> Result<Vec<Value>> {
+        Ok(self.pages(path, filter).await?.0)
+    }
+
+    /// GET with a filter as in [`Self::list`].
+    pub async fn get_filtered(&self, path: &str, filter: &Value) -> Result<Value> {
+        self.get(&format!("{path}?{}", query(filter))).await
+    }
+
+    async fn pages(&self, path: &str, filter: &Value) -> Result<(Vec<Value>, bool)> {
         let limit = filter["limit"].as_u64().and_then(|it| it.try_into().ok());
         let limit: usize = limit.unwrap_or(usize::MAX);
         let (mut filter, mut items) = (filter.clone(), Vec::new());
         loop {
             filter["limit"] = PAGE.min(limit - items.len()).into();
-            let mut page = self.get(&format!("{path}?{}", query(&filter))).await?;
+            let mut page = self.get_filtered(path, &filter).await?;
             let found = page["items"].as_array_mut();
             items.append(found.with_context(|| format!("{path} returned no list"))?);
             filter["cursor"] = page["next_cursor"].take();
             if filter["cursor"].is_null() || items.len() >= limit {
-                return Ok(items);
+                return Ok((items, !filter["cursor"].is_null()));
             }
         }
     }

@@ -102,7 +102,7 @@ fn text(item: &Value, member: &str) -> String {
             None => format!("${}", usd.normalize()),
         };
     }
-    let is_time = member.ends_with("_at") || member == "window_end";
+    let is_time = member.ends_with("_at") || matches!(member, "at" | "window_end");
     match value {
         Value::String(at) if is_time && at.ends_with('Z') => {
             format!("{} UTC", at.get(..19).unwrap_or(at).replace('T', " "))

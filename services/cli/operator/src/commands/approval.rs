@@ -142,7 +142,7 @@ const WAITING: &str = "
     left join devart.service_registry s on s.id = t.service_id
     where a.status = 'PENDING' and ($1 is null and a.project_id = (select devart.current_project())
                                     or a.id = $1)
-    order by a.id limit 1000";
+    order by a.id";
 
 /// What waits for people beside approvals.
 #[derive(sqlx::FromRow)]
@@ -189,6 +189,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .await
         .context("listing failed and stuck tasks")?;
     print_inbox(&waiting, &troubles, id.is_some());
+    crate::coverage::note_limit(waiting.len() + troubles.len(), 1000);
     close(connection).await
 }
 

@@ -121,6 +121,8 @@ async fn list(all_projects: bool, scope: Option<String>, format: Format) -> Resu
     let mut columns = COLUMNS.to_vec();
     if all_projects {
         columns.insert(0, ("PROJECT", "project"));
+    } else {
+        crate::coverage::note_project(&remote).await?;
     }
     let advice = "No budgets. Set one: devart budget set total 100/month";
     format.list(budgets, &columns, advice);

@@ -151,7 +151,7 @@ async fn resolve(remote: &Remote, given: &GivenId) -> Result<Uuid> {
     }
     let short = given.to_string().to_lowercase();
     let calls = remote
-        .list("/api/model-calls", &json!({"limit": SEARCHED}))
+        .first("/api/model-calls", &json!({"limit": SEARCHED}))
         .await?;
     let ids = calls
         .iter()

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::table::Format;
-use crate::{columns, names};
+use crate::{columns, coverage, names};
 
 /// What to tell of.
 #[derive(Debug, Args)]
@@ -63,7 +63,7 @@ const TABLES: [Table; 4] = [
             select array[
                 kind, tasks::text, total_usd::text, average_usd::text,
                 p95_usd::text, failed_percent || ' %', wasted_usd::text]
-            from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1) limit 50",
+            from devart.costs_by_kind((now() at time zone 'UTC')::date - $1 + 1)",
     },
     Table {
         about: "Services, with projected spend at the end of the budget window",
@@ -79,7 +79,7 @@ const TABLES: [Table; 4] = [
                 select * from devart.spending_forecast
                 where devart_private.service_usable(service_id, devart.current_project())) f
             where $1 > 0 and (spent_usd > 0 or expected_usd > 0)
-            order by coalesce(expected_usd, spent_usd) desc limit 50",
+            order by coalesce(expected_usd, spent_usd) desc",
     },
     Table {
         about: "Cost anomalies (details: devart costs TASK)",
@@ -91,7 +91,7 @@ const TABLES: [Table; 4] = [
             from devart.task_flags
             where project_id = (select devart.current_project())
               and ended_at is null and flagged_at > now() - $1 * interval '1 day'
-            order by flagged_at desc limit 20",
+            order by flagged_at desc",
     },
 ];
 
@@ -163,7 +163,7 @@ async fn overview(connection: &mut PgConnection, days: i32) -> Result<()> {
         tables.push(rows);
     }
     print_overview(tables, days);
-    Ok(())
+    coverage::note_project_of_database(connection).await
 }
 
 /// Prints the rows of each of [`TABLES`].

@@ -260,6 +260,7 @@ async fn deliveries(db: &mut PgConnection, limit: i32) -> Result<()> {
             .bind(limit)
             .fetch_all(db)
             .await?;
+    crate::coverage::note_limit(deliveries.len(), limit.into());
     if deliveries.is_empty() {
         say!("No deliveries yet. The App's settings on GitHub list attempted deliveries.");
     }

@@ -50,7 +50,7 @@ pub async fn run(command: Group) -> Result<()> {
         Group::Add { mapping, role } => set(mapping, Some(role.name())).await,
         Group::Remove(mapping) => set(mapping, None).await,
         Group::List(format) => {
-            let list = Remote::find(Role::Admin).await?.get(PATH).await?;
+            let list = Remote::to_read().await?.get(PATH).await?;
             let items = list["items"].as_array().cloned().unwrap_or_default();
             let advice = "No groups. Add one: devart group add GROUP PROJECT --role viewer";
             format.list(items, COLUMNS, advice);

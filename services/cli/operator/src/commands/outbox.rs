@@ -151,6 +151,7 @@ async fn messages(connection: &mut PgConnection, list: &List) -> Result<()> {
     .fetch_all(connection)
     .await
     .context("reading the outbox")?;
+    crate::coverage::note_limit(messages.len(), list.limit.into());
     if messages.is_empty() {
         say!("There are no such messages.");
     }

@@ -257,6 +257,6 @@ async fn billing(command: Billing) -> Result<()> {
 }
 
 async fn items(path: &str) -> Result<Vec<Value>> {
-    let list = Remote::find(Role::Admin).await?.get(path).await?;
+    let list = Remote::to_read().await?.get(path).await?;
     Ok(list["items"].as_array().cloned().unwrap_or_default())
 }

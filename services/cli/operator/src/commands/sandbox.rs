@@ -18,7 +18,6 @@ use uuid::Uuid;
 use crate::api::Api;
 use crate::ids::GivenId;
 use crate::lists;
-use crate::people::Role;
 use crate::remote::Remote;
 use crate::table::Format;
 use crate::{columns, names};
@@ -122,10 +121,7 @@ fn reason(text: &str) -> Result<String, String> {
 pub async fn run(command: Sandbox) -> Result<()> {
     if let Sandbox::List(it) = &command
         && lists::SANDBOXES
-            .print(
-                it.format,
-                &json!({"live": (!it.all).then_some(true), "limit": 1000}),
-            )
+            .print(it.format, &json!({"live": (!it.all).then_some(true)}))
             .await?
     {
         return Ok(());
@@ -168,7 +164,7 @@ const LIST: &str = "
            coalesce(s.reason, s.phase_reason) as why
     from devart.agent_sandboxes s join devart.agents a on a.id = s.agent_id
     where ($1 or s.ended_at is null) and s.project_id = (select devart.current_project())
-    order by s.id desc limit 1000";
+    order by s.id desc";
 
 async fn list(db: &mut PgConnection, all: bool) -> Result<()> {
     let rows: Vec<Row> = sqlx::query_as(LIST)
@@ -385,9 +381,8 @@ async fn full_id(api: &Api, given: &GivenId) -> Result<Uuid> {
     given.only(&ids, "sandbox")
 }
 
-/// The API with the user's credential, or else as a supervisor.
 async fn api() -> Result<Api> {
-    Remote::find(Role::Supervisor).await?.api().await
+    Remote::to_read().await?.api().await
 }
 
 #[cfg(test)]

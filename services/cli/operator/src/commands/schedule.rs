@@ -250,6 +250,7 @@ async fn starts(db: &mut PgConnection, it: &Starts) -> Result<()> {
 }
 
 fn print_starts(starts: Vec<Start>, format: Format) -> Result<()> {
+    crate::coverage::note_limit(starts.len(), 50);
     if format.json {
         table::print_json(&serde_json::to_value(starts)?);
         return Ok(());

@@ -159,7 +159,7 @@ pub async fn still_stopped(connection: &mut sqlx::PgConnection) -> Result<()> {
     let stops: Vec<(String, Option<Uuid>)> = sqlx::query_as(
         "select scope::text, scope_id from devart.stops
          where project_id is null or project_id = (select devart.current_project())
-         order by id limit 100",
+         order by id",
     )
     .fetch_all(connection)
     .await

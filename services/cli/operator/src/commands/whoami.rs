@@ -3,7 +3,6 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::people::Role;
 use crate::remote::Remote;
 use crate::table::{Column, Format};
 use crate::target::Target;
@@ -18,9 +17,9 @@ const FIELDS: &[Column] = &[
     ("database", "database"),
 ];
 
-/// Prints the account that changes through the API are made as, and the database if one is used.
+/// Prints the account that commands act as in the API, and the database if one is used.
 pub async fn run(format: Format) -> Result<()> {
-    let remote = Remote::find(Role::Admin).await?;
+    let remote = Remote::to_read().await?;
     let mut me = remote.get("/api/me").await?;
     me["api_url"] = json!(remote.api().await?.url);
     me["credential"] = json!(remote.origin());

@@ -20,7 +20,7 @@ const STUCK: &str = "
     select task_id, title::text, status::text, problem from devart.stuck
     where exists (select from devart.tasks t
         where t.id = task_id and t.project_id = (select devart.current_project()))
-    order by since limit 100";
+    order by since";
 
 const ERRORS: &str = "
     select attempt, devart_private.error_summary(detail ->> 'error'), detail ->> 'error'
@@ -95,7 +95,7 @@ pub async fn run(it: &Why) -> Result<()> {
 
 /// Lists the stuck tasks, then the agents at their task limit.
 async fn overview(format: Format) -> Result<()> {
-    let filter = json!({"kind": "stuck", "limit": 100});
+    let filter = json!({"kind": "stuck"});
     if format.json {
         let mut items = lists::STUCK.items(&filter).await?;
         items.extend(

@@ -38,27 +38,20 @@ impl Remote {
         Ok(remote)
     }
 
-    /// For a command that only reads, and only through the API.
-    pub async fn to_read() -> Result<Self> {
-        Self::find(Role::Viewer).await
-    }
-
     /// For a command that changes something, and only through the API.
     pub async fn to_change() -> Result<Self> {
-        let remote = Self::find(Role::Admin).await?;
+        let remote = Self::to_read().await?;
         remote.announce();
         Ok(remote)
     }
 
     /// The API with the user's credential. A user who has the database instead gets a token for
-    /// `DEVART_USER`; by default for the role's own account in a clone, and else for the first admin.
-    pub async fn find(role: Role) -> Result<Self> {
+    /// `DEVART_USER`; by default for admin@devart.local in a clone, and else for the first admin.
+    pub async fn to_read() -> Result<Self> {
         let target = match Target::find() {
             Ok(target) => target,
             Err(error) => return Self::without_database()?.ok_or(error),
         };
-        // The viewer's own account is a member of the default project only.
-        let role = crate::project::selected().map_or(role, |_| Role::Admin);
         let given = given_address()?;
         if let Some(remote) = given.as_deref().map(Self::at).transpose()?.flatten() {
             return Ok(remote);
@@ -88,9 +81,9 @@ impl Remote {
                 email,
             ),
             None if target.is_of_clone() => {
-                let email = role.account();
+                let email = Role::Admin.account();
                 (
-                    people::put(&mut connection, &email, None, role).await?,
+                    people::put(&mut connection, &email, None, Role::Admin).await?,
                     email,
                 )
             }

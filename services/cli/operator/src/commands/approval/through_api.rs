@@ -17,7 +17,7 @@ pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&st
         Some(given) => Vec::from_iter(item(remote, remote.resolve(given, kinds).await?).await?),
         None => {
             // Approvals are read separately, because a thousand failed tasks may come before them.
-            let filter = json!({"kind": "approval", "limit": 1000});
+            let filter = json!({"kind": "approval"});
             let mut items = remote.list("/api/inbox", &filter).await?;
             let others = remote.list("/api/inbox", &json!({"limit": 1000})).await?;
             items.extend(others.into_iter().filter(|it| it["kind"] != "approval"));
@@ -93,7 +93,7 @@ async fn item(remote: &Remote, id: Uuid) -> Result<Option<Value>> {
     let before = Uuid::from_u128(id.as_u128().saturating_sub(1));
     for snoozed in [false, true] {
         let filter = json!({"cursor": before, "snoozed": snoozed, "limit": 1});
-        let mut next = remote.list("/api/inbox", &filter).await?;
+        let mut next = remote.first("/api/inbox", &filter).await?;
         if let Some(item) = next.pop().filter(|it| it["id"] == id.to_string()) {
             return Ok(Some(item));
         }
@@ -129,7 +129,7 @@ async fn add_task(remote: &Remote, waiting: &mut Waiting) -> Result<()> {
     }
     // The subject may be something else, and a search then finds nothing.
     let filter = json!({"q": waiting.subject_id, "limit": 1});
-    let tasks = remote.list("/api/tasks", &filter).await?;
+    let tasks = remote.first("/api/tasks", &filter).await?;
     let id = waiting.subject_id.to_string();
     let Some(task) = tasks.iter().find(|it| it["id"] == id) else {
         return Ok(());

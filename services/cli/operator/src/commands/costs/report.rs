@@ -5,6 +5,7 @@ use clap::Args;
 use serde_json::json;
 use time::{Duration, OffsetDateTime};
 
+use crate::coverage;
 use crate::remote::Remote;
 use crate::table::{Column, Format};
 
@@ -40,29 +41,32 @@ impl Report {
         }
         let filter = json!({
             "by": by,
+            "whole": true,
             "month": self.month,
             "since": self.month.is_none().then(|| since.to_string()),
             "all_projects": (self.all_projects || crate::project::selected().is_some())
                 .then_some(self.all_projects),
         });
-        if self.csv {
-            let text = remote
-                .download("/api/analytics/report/csv", &filter)
+        match (&self.month, self.csv || format.json) {
+            (Some(_), _) => {}
+            (None, true) => warn!("note: since {since}. For another period, use --month or --days"),
+            (None, false) => say!("Since {since}"),
+        }
+        let is_of_one_project = if self.csv {
+            remote
+                .print_csv("/api/analytics/report/csv", &filter)
+                .await?
+        } else {
+            let mut report = remote
+                .get_filtered("/api/analytics/report", &filter)
                 .await?;
-            if text.is_empty() {
-                let header: Vec<&str> = columns(by).iter().map(|column| column.1).collect();
-                say!("{}", header.join(","));
-            }
-            for line in text.lines() {
-                say!("{line}");
-            }
-            return Ok(());
+            let rows = serde_json::from_value(report["items"].take())?;
+            format.list(rows, &columns(by), "Nothing was spent in this period.");
+            report["only_project"].is_string()
+        };
+        if is_of_one_project {
+            coverage::note_project(&remote).await?;
         }
-        let rows = remote.list("/api/analytics/report", &filter).await?;
-        if !format.json && self.month.is_none() {
-            say!("Since {since}");
-        }
-        format.list(rows, &columns(by), "Nothing was spent in this period.");
         Ok(())
     }
 }

@@ -44,6 +44,7 @@ pub(super) async fn run(remote: &Remote, it: &Costs) -> Result<()> {
                 let tables = lists.map(|(items, (_, members))| rows(&items, members));
                 print_overview(tables.collect(), it.days);
             }
+            crate::coverage::note_project(remote).await?;
         }
     }
     Ok(())
@@ -55,16 +56,13 @@ async fn overview(remote: &Remote, days: i32) -> Result<[Vec<Value>; TABLES.len(
     let filter = json!({"by": "day", "since": since});
     let mut by_day = remote.list("/api/analytics/service-usage", &filter).await?;
     by_day.sort_by_key(|it| std::cmp::Reverse(plain(&it["day"])));
-    let filter = json!({"since": since, "limit": 50});
+    let filter = json!({"since": since});
     let kinds = remote.list("/api/analytics/task-costs", &filter).await?;
-    let filter = json!({"limit": 50});
-    let mut services = remote.list("/api/analytics/forecast", &filter).await?;
+    let mut services = remote.all("/api/analytics/forecast").await?;
     let is_positive = |usd: &Value| usd.as_f64().is_some_and(|it| it > 0.0);
     services.retain(|it| is_positive(&it["spent_usd"]) || is_positive(&it["expected_usd"]));
-    let filter = json!({"limit": 200});
-    let mut flags = remote.list("/api/analytics/outliers", &filter).await?;
+    let mut flags = remote.all("/api/analytics/outliers").await?;
     flags.retain(|it| it["ended_at"].is_null() && plain(&it["flagged_at"]) >= since);
-    flags.truncate(20);
     Ok([by_day, kinds, services, flags])
 }
 

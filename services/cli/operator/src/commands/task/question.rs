@@ -63,7 +63,7 @@ pub async fn answer(it: &Answer) -> Result<()> {
 async fn find(remote: &Remote, id: Uuid) -> Result<Value> {
     let before = Uuid::from_u128(id.as_u128().saturating_sub(1));
     let filter = json!({"kind": "question", "cursor": before, "limit": 1});
-    let mut holder = match remote.list("/api/inbox", &filter).await?.pop() {
+    let mut holder = match remote.first("/api/inbox", &filter).await?.pop() {
         Some(item) if item["id"] == id.to_string() => item,
         _ => remote.get(&format!("/api/tasks/{id}/output")).await?,
     };
