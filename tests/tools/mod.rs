@@ -5,6 +5,7 @@ mod bad_input;
 mod crashes;
 mod functions;
 mod keys;
+mod liveness;
 mod money;
 mod over_http;
 mod projects;

@@ -103,16 +103,20 @@ pub async fn serve(
         AbortOnDropHandle::new(tokio::spawn(unsent::release(lost, gateway.store.clone())));
     let startup_check = StartupCheck::ask(pool.clone(), &shutdown);
 
-    let tools = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
+    let (tools, tool_servers) = tools::router(Arc::clone(&gateway), pool.clone(), &config)?;
     let socket = TcpListener::bind(config.bind).await.with_context(|| {
         let bind = config.bind;
         format!("cannot listen on {bind}: is the port already taken?")
     })?;
     let (bind, providers) = (socket.local_addr()?, gateway.providers.names());
     tracing::info!(%bind, "serving on http://{bind}/v1, providers: {providers}");
-    gateway
-        .tasks
-        .spawn(report::run(Arc::clone(&gateway), shutdown.clone()));
+    let reporting = report::run(
+        Arc::clone(&gateway),
+        bind.port(),
+        tool_servers,
+        shutdown.clone(),
+    );
+    gateway.tasks.spawn(reporting);
     let probes = devart_kit::endpoint::router(metrics, ready_check(pool, shutdown.clone()));
     let door = Door {
         router: probes

@@ -31,14 +31,25 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(22);
 const TEST_CAP: u32 = 256;
 
 /// Reports until `shutdown`, then signs off.
-pub async fn run(gateway: Arc<Gateway>, shutdown: CancellationToken) {
+pub async fn run(
+    gateway: Arc<Gateway>,
+    port: u16,
+    tool_servers: Vec<String>,
+    shutdown: CancellationToken,
+) {
+    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let details = json!({
+        "name": format!("{}:{port}", host.trim()),
+        "version": env!("CARGO_PKG_VERSION"),
+        "tool_servers": tool_servers,
+    });
     let (id, providers) = (
         Uuid::from_bytes(rand::random()),
         gateway.providers.summary(),
     );
     let reporting = async {
         loop {
-            match gateway.store.report(id, Some(&providers)).await {
+            match gateway.store.report(id, Some(&providers), &details).await {
                 Ok(tests) => {
                     for test in tests {
                         gateway.tasks.spawn(run_test(Arc::clone(&gateway), test));
@@ -51,7 +62,7 @@ pub async fn run(gateway: Arc<Gateway>, shutdown: CancellationToken) {
     };
     shutdown.run_until_cancelled(reporting).await;
     // If this fails, the report expires by itself.
-    let _ = timeout(INTERVAL, gateway.store.report(id, None)).await;
+    let _ = timeout(INTERVAL, gateway.store.report(id, None, &details)).await;
 }
 
 async fn run_test(gateway: Arc<Gateway>, test: ModelTest) {

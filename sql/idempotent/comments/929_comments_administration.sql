@@ -45,7 +45,7 @@ comment on function devart.reset_setting is
     'Restores a setting''s default, and makes it follow the defaults of future versions. For '
     'admins.';
 comment on function devart.health is
-    'Reports the state of the scheduler, the bridges and the outbox.';
+    'Reports the state of the scheduler, the gateways, the bridges and the outbox.';
 comment on function devart.outbox_rows is
     'Lists outbox messages, oldest first. only_buried selects dead letters.';
 comment on function devart.replay_outbox is

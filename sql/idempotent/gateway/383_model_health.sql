@@ -2,12 +2,18 @@
 
 -- Records that a gateway is running, and gives it the tests that admins have requested, as an array
 -- of id, name, provider and upstream. A pattern is tested with its cheapest current match. Null
--- p_providers: the gateway is stopping.
-create or replace function devart_private.report_gateway(p_id uuid, p_providers jsonb)
+-- p_providers: the gateway is stopping. p_details has its name, version and tool_servers (names).
+create or replace function devart_private.report_gateway(
+    p_id uuid, p_providers jsonb, p_details jsonb default null
+)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_tests jsonb;
+    -- Ids, because every project reads this row, and a server's name may be hidden from some.
+    v_servers uuid[] := case when p_details is not null then array(
+        select s.id from devart.tool_servers s
+        where p_details -> 'tool_servers' ? s.name order by s.id) end;
 begin
     if p_providers is null then
         delete from devart.gateways g where g.id = p_id;
@@ -15,9 +21,13 @@ begin
     elsif not exists (
         select from devart.gateways g
         where g.id = p_id and g.online_until > now() + interval '20 seconds'
+          and g.tool_server_ids is not distinct from v_servers
     ) then
-        insert into devart.gateways values (p_id, p_providers, now() + interval '30 seconds')
-        on conflict (id) do update set online_until = excluded.online_until;
+        insert into devart.gateways (id, providers, online_until, name, version, tool_server_ids)
+        values (p_id, p_providers, now() + interval '30 seconds', p_details ->> 'name',
+                p_details ->> 'version', v_servers)
+        on conflict (id) do update
+            set online_until = excluded.online_until, tool_server_ids = excluded.tool_server_ids;
         delete from devart.gateways g where g.id in (
             select o.id from devart.gateways o where o.online_until < now() for update skip locked);
     end if;

@@ -99,8 +99,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the parts work: periodic work (seconds_since_success; put_off: rows that it met an error
--- with), bridges, sandbox runners, and the outbox by topic. Errors of deliveries are for admins.
--- Errors: 42501.
+-- with), running gateways, bridges, sandbox runners, and the outbox by topic. Errors of deliveries
+-- are for admins. Errors: 42501.
 create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -115,6 +115,16 @@ begin
         'maintenance', jsonb_build_object(
             'seconds_since_success', devart_private.seconds_since_maintenance(),
             'put_off', (select count(*) from devart_private.put_off_rows where v_sees_counts)),
+        'gateways', (
+            select coalesce(jsonb_agg(jsonb_build_object(
+                'id', g.id, 'name', g.name, 'version', g.version, 'online_since', g.online_since,
+                'providers', array(select jsonb_object_keys(g.providers) order by 1),
+                'tool_servers', cardinality(g.tool_server_ids)) order by g.name, g.id), '[]')
+            from devart.gateways g where g.online_until > now()),
+        'needs_gateway', exists (
+            select from devart.service_registry s
+            where s.status <> 'DISABLED' and s.id in (
+                select m.id from devart.models m union all select t.id from devart.tool_servers t)),
         'bridges', devart_private.bridges(),
         'sandbox_runners', (
             select coalesce(jsonb_agg(jsonb_build_object(

@@ -6,7 +6,11 @@ use uuid::Uuid;
 use crate::model::tool::{NewToolRule, ToolCatalog, ToolRule};
 
 const SERVERS: &str = "
-    select id, name, untrusted, replay, last_error, reported_at from devart.tool_servers
+    select id, name, untrusted, replay, last_error, reported_at, exists (
+        select from devart.gateways g
+        where g.online_until > now()
+          and (g.tool_server_ids is null or s.id = any (g.tool_server_ids))) as is_online
+    from devart.tool_servers s
     where id in (select id from devart.service_status where status <> 'DISABLED')
     order by name";
 const TOOLS: &str = "

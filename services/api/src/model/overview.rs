@@ -90,11 +90,28 @@ pub struct WorkHour {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SystemHealth {
     pub maintenance: PeriodicWork,
+    /// The gateways that have reported in the last 30 seconds.
+    pub gateways: Vec<GatewayHealth>,
+    /// Whether any model or tool server is enabled.
+    pub needs_gateway: bool,
     pub bridges: Vec<BridgeHealth>,
     /// Each sandbox runner that has ever connected.
     pub sandbox_runners: Vec<RunnerHealth>,
     /// Each topic that has messages.
     pub outbox: Vec<OutboxTopic>,
+}
+
+/// A running gateway. One older than 0.6.0 reports no name, version or tool servers.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct GatewayHealth {
+    pub id: Uuid,
+    /// Its host name and port.
+    pub name: Option<String>,
+    pub version: Option<String>,
+    pub online_since: Timestamp,
+    pub providers: Vec<String>,
+    /// The number of its tool servers.
+    pub tool_servers: Option<i32>,
 }
 
 /// A sandbox runner. All runners share the database login of the `kubernetes` bridge.

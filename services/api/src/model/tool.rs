@@ -30,6 +30,8 @@ pub struct ToolServer {
     pub untrusted: bool,
     /// Whether a later attempt gets stored results.
     pub replay: bool,
+    /// Whether a running gateway has it in its configuration.
+    pub is_online: bool,
     /// Why the latest connection failed, if it did.
     pub last_error: Option<String>,
     /// When a gateway last tried to connect.

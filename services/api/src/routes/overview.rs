@@ -36,7 +36,7 @@ async fn overview(session: Session) -> ApiResult<Json<Overview>> {
 
 /// Get component health
 ///
-/// The state of maintenance, the bridges and the outbox.
+/// The state of maintenance, the gateways, the bridges and the outbox.
 #[utoipa::path(
     get, path = "/api/health", tag = "overview",
     responses((status = 200, body = SystemHealth), Problems),

@@ -33,7 +33,7 @@ const RELEASE_UNSENT: &str = "select devart_private.release_unsent_calls($1, $2)
 const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
 const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
 const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
-const REPORT: &str = "select devart_private.report_gateway($1, $2)";
+const REPORT: &str = "select devart_private.report_gateway($1, $2, $3)";
 const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
 /// In bytes. Storing a larger call would delay the others of its batch.
@@ -261,10 +261,12 @@ impl Store {
         &self,
         id: Uuid,
         providers: Option<&Value>,
+        details: &Value,
     ) -> sqlx::Result<Vec<ModelTest>> {
         let Json(tests) = sqlx::query_scalar(REPORT)
             .bind(id)
             .bind(providers)
+            .bind(details)
             .fetch_one(OneTrip::Alone(&self.pool))
             .await?;
         Ok(tests)

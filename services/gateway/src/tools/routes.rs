@@ -55,8 +55,13 @@ struct Params {
     request_id: Value,
 }
 
-/// Reads the servers' configuration, and lists their tools in the background.
-pub fn router(gateway: Arc<Gateway>, pool: PgPool, config: &Config) -> anyhow::Result<Router> {
+/// Reads the servers' configuration, and lists their tools in the background. Also returns their
+/// names.
+pub fn router(
+    gateway: Arc<Gateway>,
+    pool: PgPool,
+    config: &Config,
+) -> anyhow::Result<(Router, Vec<String>)> {
     let path = config.mcp_config.as_deref().filter(|it| !it.is_empty());
     let (store, mut servers) = (Store(pool), BTreeMap::new());
     for (name, entry) in path.map(config_file::read).transpose()?.unwrap_or_default() {
@@ -65,6 +70,7 @@ pub fn router(gateway: Arc<Gateway>, pool: PgPool, config: &Config) -> anyhow::R
             Arc::new(Server::new(name, entry, store.clone(), config)),
         );
     }
+    let names = servers.keys().cloned().collect();
     let proxy = Proxy {
         _maintenance: servers.values().cloned().map(Server::maintain).collect(),
         gateway,
@@ -74,7 +80,7 @@ pub fn router(gateway: Arc<Gateway>, pool: PgPool, config: &Config) -> anyhow::R
     };
     let paths = ["/mcp/{server}", "/mcp/{server}/", "/v1/mcp/{server}"].into_iter();
     let router = paths.fold(Router::new(), |router, path| router.route(path, any(serve)));
-    Ok(router.with_state(Arc::new(proxy)))
+    Ok((router.with_state(Arc::new(proxy)), names))
 }
 
 async fn serve(

@@ -66,13 +66,15 @@ async fn list(format: Format) -> Result<()> {
     let catalog = Remote::to_read().await?.get("/api/tools").await?;
     let advice = "No tools. Set GATEWAY_MCP_CONFIG to a file that lists your MCP servers.";
     format.list(items(&catalog, "tools"), TOOLS, advice);
+    if format.json {
+        return Ok(());
+    }
     for server in items(&catalog, "servers") {
-        if let Some(error) = server["last_error"].as_str().filter(|_| !format.json) {
-            say!(
-                "The server {} is unavailable: {}",
-                plain(&server["name"]),
-                one_line(error)
-            );
+        let name = plain(&server["name"]);
+        if server["is_online"] == false {
+            say!("The server {name} is offline: no running gateway has it in GATEWAY_MCP_CONFIG.");
+        } else if let Some(error) = server["last_error"].as_str() {
+            say!("The server {name} is unavailable: {}", one_line(error));
         }
     }
     Ok(())
