@@ -2,6 +2,7 @@
 //! have under way at the same time.
 
 use std::net::IpAddr;
+use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,6 +30,9 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// those of others.
 const SEARCHES_AT_ONCE: usize = 1;
 
+/// A sign-in from a terminal through an identity provider takes up to four requests.
+const STEPS_PER_LOGIN: NonZeroU32 = NonZeroU32::new(5).expect("not zero");
+
 const BROWSERS_PER_TASK: usize = 16;
 
 /// Of the largest log-ins there is room for so many: 16 MiB.
@@ -50,6 +54,8 @@ pub struct Limits {
     principals: DefaultKeyedRateLimiter<Uuid>,
     addresses: DefaultKeyedRateLimiter<IpAddr>,
     logins: DefaultKeyedRateLimiter<IpAddr>,
+    login_steps: DefaultKeyedRateLimiter<IpAddr>,
+    device_codes: DefaultKeyedRateLimiter<IpAddr>,
     /// Passwords that are tried.
     pub logins_to: AccountAttempts,
     /// Mails that are asked for.
@@ -90,6 +96,10 @@ impl Limits {
             principals: RateLimiter::keyed(Quota::per_second(args.requests_per_principal)),
             addresses: RateLimiter::keyed(Quota::per_second(args.requests_per_address)),
             logins: RateLimiter::keyed(Quota::per_minute(args.logins_per_address)),
+            login_steps: RateLimiter::keyed(Quota::per_minute(
+                args.logins_per_address.saturating_mul(STEPS_PER_LOGIN),
+            )),
+            device_codes: RateLimiter::keyed(Quota::per_minute(args.logins_per_address)),
             logins_to: AccountAttempts::new(args.logins_per_account, MINUTE),
             mails_to: AccountAttempts::new(args.mails_per_account, 60 * MINUTE),
             broker_logins: RateLimiter::keyed(Quota::per_minute(args.broker_logins_per_agent)),
@@ -138,6 +148,24 @@ impl Limits {
             .map_err(|_| ApiError::too_many_requests())
     }
 
+    /// Counts a step of a sign-in in which nothing can be guessed, such as a redirect.
+    ///
+    /// # Errors
+    /// 429 when there were too many.
+    pub fn count_login_step(&self, address: IpAddr) -> ApiResult<()> {
+        let counted = self.login_steps.check_key(&address);
+        counted.map_err(|_| ApiError::too_many_requests())
+    }
+
+    /// Counts an attempt to confirm a terminal's code. Its user's sign-in was counted already.
+    ///
+    /// # Errors
+    /// 429 when there were too many.
+    pub fn count_device_code(&self, address: IpAddr) -> ApiResult<()> {
+        let counted = self.device_codes.check_key(&address);
+        counted.map_err(|_| ApiError::too_many_requests())
+    }
+
     /// Counts an attempt to log in to the broker. By agent and key: who does not have the key keeps
     /// nobody who has it from logging in. Not by address: all come from the broker.
     ///
@@ -170,6 +198,8 @@ impl Limits {
                 self.principals.retain_recent();
                 self.addresses.retain_recent();
                 self.logins.retain_recent();
+                self.login_steps.retain_recent();
+                self.device_codes.retain_recent();
                 self.logins_to.forget_quiet_keys();
                 self.mails_to.forget_quiet_keys();
                 self.broker_logins.retain_recent();
@@ -196,7 +226,7 @@ fn broker_connections(args: &LimitArgs) -> Quota {
 
 #[cfg(test)]
 mod tests {
-    use std::num::{NonZeroU32, NonZeroUsize};
+    use std::num::NonZeroUsize;
 
     use axum::http::StatusCode;
     use devart_kit::config::Pooler;

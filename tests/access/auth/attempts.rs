@@ -124,3 +124,31 @@ async fn one_account_has_few_mails_sent_to_another_address_from_wherever_it_asks
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn sixty_users_at_one_address_can_take_every_step_of_a_sign_in() -> Result<()> {
+    let db = Database::create().await?;
+    let api = api(&db).await?;
+    account(&db, EMAIL, "admin").await?;
+    for _ in 0..60 {
+        // These are counted before the provider is looked for.
+        for path in ["authorize?provider=oidc", "oidc/callback"] {
+            let request = api
+                .anonymous
+                .request(Method::GET, &format!("/auth/v1/{path}"));
+            let response = send(request.header("x-forwarded-for", HOME)).await?;
+            assert_ne!(response.status, 429, "{path}");
+        }
+        let device = post_from(&api, HOME, "/auth/v1/device", json!({}))
+            .await?
+            .expect(200);
+        let session = log_in_from(&api, HOME, EMAIL, PASSWORD).await?.expect(200);
+        let user = api.anonymous.with_token(token(&session)?);
+        let confirm = user.request(Method::POST, "/auth/v1/device/confirm");
+        let confirm = confirm.json(&json!({"user_code": device["user_code"]}));
+        send(confirm.header("x-forwarded-for", HOME))
+            .await?
+            .expect(204);
+    }
+    Ok(())
+}

@@ -1,6 +1,9 @@
 //! Refusals by the embedded issuer, with the codes of Supabase Auth, which its clients know.
 
+use std::error::Error;
+
 use axum::http::StatusCode;
+use devart_kit::http_client::advice;
 use serde_json::json;
 
 use super::ApiError;
@@ -173,6 +176,15 @@ impl ApiError {
         };
         let status = StatusCode::from_u16(*status).unwrap_or(StatusCode::BAD_REQUEST);
         Self::new(status, code, *text)
+    }
+
+    /// Replaces the text if a certificate or the proxy is the cause, since a retry will not help.
+    pub fn with_network_advice(self, provider: &str, cause: &(dyn Error + 'static)) -> Self {
+        let Some(advice) = advice(cause) else {
+            return self;
+        };
+        let text = format!("{provider} cannot be reached. Tell an admin: {advice}.");
+        Self::new(self.status, self.code, text)
     }
 
     /// 422: nobody should have such a password.

@@ -53,7 +53,7 @@ pub fn unusable(problem: &str, cause: &(dyn Error + 'static)) -> ApiError {
 
 fn unavailable(cause: &(dyn Error + 'static)) -> ApiError {
     log(cause);
-    ApiError::sign_in("oidc_unavailable")
+    ApiError::sign_in("oidc_unavailable").with_network_advice("The identity provider", cause)
 }
 
 fn log(cause: &(dyn Error + 'static)) {

@@ -53,7 +53,7 @@ async fn authorize(
     UrlQuery(query): UrlQuery<AuthorizeQuery>,
 ) -> ApiResult<Response> {
     let issuer = state.issuer()?;
-    state.limits.count_login(from)?;
+    state.limits.count_login_step(from)?;
     let (state_of_trip, browser) = (Secret::random(), Secret::random());
     let page = match (query.provider.as_str(), &issuer.github, &issuer.oidc) {
         (GITHUB, Some(github), _) => Ok(github.page(&state_of_trip, &browser)),

@@ -78,7 +78,7 @@ async fn come_back(
     headers: &HeaderMap,
 ) -> ApiResult<Response> {
     let issuer = state.issuer()?;
-    state.limits.count_login(from)?;
+    state.limits.count_login_step(from)?;
     let trip_state = query.state.as_deref().and_then(Secret::parse);
     let browser = trip_state
         .as_ref()
@@ -122,7 +122,7 @@ async fn sign_in_by_github(
     let visitor = github.visitor(&code.ok_or_else(unknown)?, browser).await;
     let visitor = visitor.map_err(|error| {
         tracing::warn!(%error, "a GitHub sign-in failed: {error}");
-        unknown()
+        unknown().with_network_advice("GitHub", &error)
     })?;
     let code = Secret::random();
     github::sign_in(&state.pools.people, &visitor, &code, &trip.code_challenge).await?;

@@ -35,7 +35,7 @@ async fn begin_device_login(
     State(state): State<AppState>,
     Extension(ClientAddress(from)): Extension<ClientAddress>,
 ) -> ApiResult<Json<DeviceLogin>> {
-    state.limits.count_login(from)?;
+    state.limits.count_login_step(from)?;
     if !console::is_built() {
         return Err(ApiError::not_found(
             "This API has no console to confirm a code in.",
@@ -62,7 +62,7 @@ async fn confirm_device_login(
     who: SignedIn,
     SignInBody(request): SignInBody<DeviceConfirmation>,
 ) -> ApiResult<StatusCode> {
-    state.limits.count_login(from)?;
+    state.limits.count_device_code(from)?;
     devices::confirm(
         &state.pools.people,
         who.session_id,
