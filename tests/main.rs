@@ -24,6 +24,7 @@ mod kubernetes;
 mod marketplace;
 mod mcp;
 mod money;
+mod network;
 mod outbox;
 mod projects;
 mod rabbitmq;

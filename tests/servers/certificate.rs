@@ -1,4 +1,4 @@
-//! A certificate of 127.0.0.1 and the authority that signed it, made by openssl.
+//! A certificate of 127.0.0.1 and `*.corp.test`, and the authority that signed it, made by openssl.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ const KEY: [&str; 5] = [
     "ec_paramgen_curve:prime256v1",
     "-nodes",
 ];
-const EXTENSIONS: &str = "subjectAltName=IP:127.0.0.1\nbasicConstraints=CA:FALSE\n";
+const EXTENSIONS: &str = "subjectAltName=IP:127.0.0.1,DNS:*.corp.test\nbasicConstraints=CA:FALSE\n";
 
 /// The files in PEM format.
 pub struct Certificate {

@@ -24,6 +24,11 @@ pub struct Config {
     #[arg(long, env = "WEBHOOK_ALLOWED_NETWORKS", default_value = "")]
     pub webhook_allowed_networks: String,
 
+    /// Send webhooks through DEVART_PROXY_URL even if they use plain HTTP or only the proxy can
+    /// resolve their host. Only safe if the proxy refuses private addresses.
+    #[arg(long, env = "WEBHOOK_TRUST_PROXY")]
+    pub webhook_trust_proxy: bool,
+
     #[command(flatten)]
     pub slack: SlackArgs,
 

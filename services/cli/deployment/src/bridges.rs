@@ -127,6 +127,7 @@ pub static BRIDGES: [Bridge; 6] = [
             "SLACK_APP_TOKEN",
             "SLACK_BOT_TOKEN",
             "WEBHOOK_ALLOWED_NETWORKS",
+            "WEBHOOK_TRUST_PROXY",
         ],
         at_home: None,
     },

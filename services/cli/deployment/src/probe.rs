@@ -74,7 +74,7 @@ pub fn local_url(port: u16) -> String {
 
 /// Whether a service does its work: what it needs is there, and the database migrated.
 pub async fn ready(url: &str) -> Result<String> {
-    let client = http_client::local()
+    let client = http_client::toward(url)?
         .timeout(PATIENCE)
         .build()
         .context("creating an HTTP client")?;

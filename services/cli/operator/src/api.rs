@@ -107,8 +107,9 @@ impl Api {
         body: Option<&Value>,
     ) -> Result<Response> {
         let sent = self.request(method, path, body).send().await;
-        let answer =
-            sent.context("the API did not respond; is it running? Check with `devart status`")?;
+        let answer = sent
+            .map_err(no_response)
+            .context("check the API with `devart status`")?;
         let status = answer.status();
         if status.is_success() {
             return Ok(answer);
@@ -137,7 +138,7 @@ impl Api {
     /// GET of a text file. Returns the status and the body, also of a refusal.
     pub async fn download(&self, path: &str) -> Result<(u16, String)> {
         let request = self.request(Method::GET, path, None).timeout(PATIENCE);
-        let response = request.send().await.context("the API did not respond")?;
+        let response = request.send().await.map_err(no_response)?;
         let status = response.status().as_u16();
         let body = response.text().await;
         Ok((status, body.context("the response was interrupted")?))
@@ -179,6 +180,14 @@ impl Api {
     }
 }
 
+fn no_response(error: reqwest::Error) -> anyhow::Error {
+    let text = match http_client::advice(&error) {
+        Some(advice) => format!("cannot connect to the API ({advice})"),
+        None => "the API did not respond".to_owned(),
+    };
+    anyhow::Error::new(error).context(text)
+}
+
 fn bearer(token: &str) -> (&'static str, String) {
     ("Authorization", format!("Bearer {token}"))
 }
@@ -186,7 +195,7 @@ fn bearer(token: &str) -> (&'static str, String) {
 /// Status and body; null where there is none.
 async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
     let sent = request.timeout(PATIENCE).send().await;
-    let response = sent.context("the API did not respond")?;
+    let response = sent.map_err(no_response)?;
     let status = response.status().as_u16();
     let body = response
         .text()

@@ -39,7 +39,7 @@ impl Guard {
         }
     }
 
-    fn permits(&self, address: IpAddr) -> bool {
+    pub fn permits(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         self.allowed.iter().any(|it| it.contains(address))
             || self.internet.iter().any(|it| it.means(address))

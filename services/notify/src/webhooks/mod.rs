@@ -3,6 +3,7 @@
 
 mod guard;
 mod message;
+mod route;
 mod sender;
 mod store;
 
@@ -18,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::config::Config;
-use guard::Guard;
+use route::Routes;
 use sender::{Delivery, Sender};
 use store::{Batch, Store};
 
@@ -34,10 +35,9 @@ const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(1);
 pub(crate) async fn run(config: &Config, sidecar: &Sidecar) -> anyhow::Result<()> {
     // Stalled endpoints must not use up the sockets of the others.
     devart_kit::descriptors::raise_limit();
-    let guard = Guard::new(&config.webhook_allowed_networks)?;
     let worker = Arc::new(Worker {
         store: Store(sidecar.database.pool.clone()),
-        sender: Sender::new(guard, config.links.clone())?,
+        sender: Sender::new(Routes::new(config)?, config.links.clone()),
         shutdown: sidecar.shutdown.clone(),
     });
     let options = config.sidecar.outbox;

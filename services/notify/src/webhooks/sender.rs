@@ -1,20 +1,19 @@
 //! One HTTP request to an endpoint, and the record of it.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
 use devart_kit::http_client;
+use reqwest::Response;
 use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
-use reqwest::{Client, Response};
 use serde::Serialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
 use url::Url;
 use uuid::Uuid;
 
-use super::guard::Guard;
 use super::message::{Message, signature};
+use super::route::Routes;
 use super::store::Batch;
 use crate::links::Links;
 
@@ -48,24 +47,13 @@ enum Outcome {
 }
 
 pub struct Sender {
-    client: Client,
-    guard: Arc<Guard>,
+    routes: Routes,
     links: Links,
 }
 
 impl Sender {
-    pub fn new(guard: Guard, links: Links) -> Result<Self> {
-        let guard = Arc::new(guard);
-        // This client follows no redirect and uses no proxy. Either would bypass the guard.
-        let client = http_client::direct("https:")?
-            .dns_resolver(Arc::clone(&guard))
-            .timeout(TIMEOUT)
-            .build()?;
-        Ok(Self {
-            client,
-            guard,
-            links,
-        })
+    pub fn new(routes: Routes, links: Links) -> Self {
+        Self { routes, links }
     }
 
     pub async fn send(&self, batch: &Batch, message: Message) -> Delivery {
@@ -77,7 +65,7 @@ impl Sender {
                 response: beginning_of(response).await,
             },
             Err(error) => Outcome::Failed {
-                error: storable(&error.root_cause().to_string()),
+                error: storable(&http_client::root_cause(&*error)),
             },
         };
         let duration_ms = started.elapsed().as_millis() as u64;
@@ -91,12 +79,14 @@ impl Sender {
 
     async fn post(&self, batch: &Batch, message: Message, timestamp: i64) -> Result<Response> {
         let url = Url::parse(&batch.url)?;
-        self.guard.check_literal(&url)?;
+        let started = Instant::now();
+        let client = tokio::time::timeout(TIMEOUT, self.routes.client_for(&url)).await;
+        let client = client.map_err(|_| anyhow!("No response from DNS within {TIMEOUT:?}"))??;
         let id = message.id;
         let body = message.body(&batch.format, &batch.project, &self.links);
-        let request = self
-            .client
+        let request = client
             .post(url)
+            .timeout(TIMEOUT.saturating_sub(started.elapsed()))
             .header(CONTENT_TYPE, "application/json")
             .header("webhook-id", id.to_string())
             .header("webhook-timestamp", timestamp)
