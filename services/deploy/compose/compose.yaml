@@ -5,12 +5,17 @@
 # Each service gets only its own secrets from .env. Further settings go into SERVICE.env.
 name: devart
 
+# The proxy and certificates of all services. See docs/operations/network.md.
+x-network: &network {path: network.env, required: false}
+x-certificates: &certificates ["./certificates:/etc/devart/certificates:ro"]
+
 x-service: &service
   image: localhost/devart-services
   pull_policy: never
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]
+  volumes: *certificates
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 60s
@@ -93,8 +98,9 @@ services:
     image: localhost/devart-services
     pull_policy: never
     entrypoint: [devart]
+    volumes: *certificates
     # Invitations use the API's mail settings.
-    env_file: [{path: api.env, required: false}]
+    env_file: [*network, {path: api.env, required: false}]
     environment:
       DATABASE_URL: *owner-url
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET:?run ./generate-secrets first}
@@ -106,7 +112,7 @@ services:
     <<: *service
     command: [devart-api]
     ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${API_PORT:-8080}:8080"]
-    env_file: [{path: api.env, required: false}]
+    env_file: [*network, {path: api.env, required: false}]
     environment:
       API_DATABASE_URL: postgresql://authenticator:${DEVART_PASSWORD_AUTHENTICATOR}@postgres:5432/devart
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
@@ -125,7 +131,7 @@ services:
     <<: *service
     command: [devart-gateway]
     ports: ["${LISTEN_ADDRESS:-127.0.0.1}:${GATEWAY_PORT:-8100}:8100"]
-    env_file: [{path: gateway.env, required: false}]
+    env_file: [*network, {path: gateway.env, required: false}]
     environment:
       GATEWAY_DATABASE_URL: postgresql://devart_gateway:${DEVART_PASSWORD_GATEWAY}@postgres:5432/devart
       GATEWAY_MCP_CONFIG: /run/secrets/tool-servers
@@ -137,7 +143,7 @@ services:
   realtime:
     <<: *service
     command: [devart-realtime]
-    env_file: [realtime.defaults, {path: realtime.env, required: false}]
+    env_file: [*network, realtime.defaults, {path: realtime.env, required: false}]
     environment:
       REALTIME_DATABASE_URL: postgresql://devart_realtime:${DEVART_PASSWORD_REALTIME}@postgres:5432/devart
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
@@ -152,7 +158,7 @@ services:
     depends_on:
       init: {condition: service_completed_successfully}
       rabbitmq: {condition: service_healthy}
-    env_file: [{path: rabbitmq-bridge.env, required: false}]
+    env_file: [*network, {path: rabbitmq-bridge.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_rabbitmq:${DEVART_PASSWORD_BRIDGE_RABBITMQ}@postgres:5432/devart
       RABBITMQ_URL: amqp://devart:${RABBITMQ_PASSWORD}@rabbitmq:5672/%2f
@@ -160,7 +166,7 @@ services:
   openai:
     <<: *bridge
     command: [devart-openai]
-    env_file: [{path: openai.env, required: false}]
+    env_file: [*network, {path: openai.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_openai:${DEVART_PASSWORD_BRIDGE_OPENAI}@postgres:5432/devart
 
@@ -168,7 +174,7 @@ services:
   notify:
     <<: *bridge
     command: [devart-notify]
-    env_file: [{path: notify.env, required: false}]
+    env_file: [*network, {path: notify.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_notify:${DEVART_PASSWORD_BRIDGE_NOTIFY}@postgres:5432/devart
       API_PUBLIC_URL: *public-url
@@ -178,7 +184,7 @@ services:
     <<: *bridge
     profiles: [github]
     command: [devart-github]
-    env_file: [{path: github.env, required: false}]
+    env_file: [*network, {path: github.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_github:${DEVART_PASSWORD_BRIDGE_GITHUB}@postgres:5432/devart
 
@@ -186,7 +192,7 @@ services:
     <<: *bridge
     profiles: [telegram]
     command: [devart-telegram]
-    env_file: [{path: telegram.env, required: false}]
+    env_file: [*network, {path: telegram.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_telegram:${DEVART_PASSWORD_BRIDGE_TELEGRAM}@postgres:5432/devart
 
@@ -194,7 +200,7 @@ services:
     <<: *bridge
     profiles: [kubernetes]
     command: [devart-kubernetes]
-    env_file: [{path: kubernetes.env, required: false}]
+    env_file: [*network, {path: kubernetes.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_kubernetes:${DEVART_PASSWORD_BRIDGE_KUBERNETES}@postgres:5432/devart
       SANDBOX_SECRET: ${API_SANDBOX_SECRET}

@@ -23,6 +23,7 @@ EVERYTHING = [
     "--set=ingress.enabled=true,ingress.host=a.example.org,ingress.gatewayHost=b.example.org",
     "--set=ingress.tlsSecret=tls,agentScalers.reviewer.capabilities={review,rust}",
     '--set-json=networkPolicy.clients=[{"podSelector":{}}],defaults.env={"OUTBOX_POLL_MS":2000000}',
+    "--set=proxy.existingSecret=proxy,proxy.noProxy={corp.test},caBundle.configMap=ca",
     *(f"--set=services.{name}.enabled=true" for name in OPTIONAL),
 ]
 OWNER_PASSWORD = "with/odd:characters@#%"
@@ -90,13 +91,31 @@ def check_tool_servers() -> None:
     assert objects("deployments", "devart")["gateway"]["spec"]["template"] != pod
 
 
+def check_network() -> None:
+    """The services get the proxy and the CA, and no Ingress host leads to metrics."""
+    for name, workload in objects("deployments", "devart").items():
+        if name != "postgrest":
+            _, env = container(workload)
+            assert env["DEVART_PROXY_URL"] == "http://p.test", name
+            assert env["DEVART_NO_PROXY"] == ".svc,.cluster.local,corp.test", name
+            mounts = workload["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]
+            assert env["SSL_CERT_FILE"] in (f"{it['mountPath']}/ca.crt" for it in mounts), name
+    rules = objects("ingresses", "devart")["ingress"]["spec"]["rules"]
+    first = [rule["http"]["paths"][0] for rule in rules]
+    routes = [(it["path"], it["backend"]["service"]["name"]) for it in first]
+    assert routes == [("/metrics", "devart-blocked")] * 2
+
+
 def check_cloudnativepg():
     """With everything on, every pod is admitted, and an upgrade keeps the secrets."""
+    kubectl("create", "secret", "generic", "proxy", "--from-literal=DEVART_PROXY_URL=http://p.test")
     helm("install", "devart", CHART, IMAGE, *EVERYTHING)
+    check_network()
     deployments, job = objects("deployments", "devart"), objects("jobs", "devart")["migration"]
     by_default = {"api", "gateway", "realtime", "notify", "openai", "postgrest"}
     assert set(deployments) == {*by_default, *OPTIONAL}
-    for kind in ("services", "poddisruptionbudgets", "networkpolicies"):
+    assert set(objects("services", "devart")) == {*deployments, "blocked"}
+    for kind in ("poddisruptionbudgets", "networkpolicies"):
         assert set(objects(kind, "devart")) == set(deployments), kind
     for workload in (*deployments.values(), job):
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "pod"}}

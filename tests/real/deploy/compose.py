@@ -43,7 +43,12 @@ with Scratch() as scratch:
 
     file.write_text(f"{first}GATEWAY_MCP_CONFIG=./mcp.json\n")
     (project / "realtime.env").write_text("SUPABASE_JWKS_URL=https://keys.example.org\n")
+    (project / "network.env").write_text("DEVART_PROXY_URL=http://proxy.test\n")
     changed = json.loads(run(*config, cwd=project))
     assert changed["secrets"]["tool-servers"]["file"] == str(project / "mcp.json")
     realtime = changed["services"]["realtime"]["environment"]
     assert realtime["SUPABASE_JWKS_URL"] == "https://keys.example.org"
+    for name in ("api", "cli", "gateway", "realtime", "notify", "openai", "github", "telegram"):
+        service = changed["services"][name]
+        assert service["environment"]["DEVART_PROXY_URL"] == "http://proxy.test", name
+        assert service["volumes"][0]["source"] == str(project / "certificates"), name

@@ -58,9 +58,9 @@ with Scratch() as scratch:
     run(*postgres, "createdb", f"-p{port}", "-EUTF8", "-lC.UTF-8", "-Ttemplate0", "devart")
     run(*root, "devart", "init", f"--gateway-url=http://127.0.0.1:{gateway}")
 
-    # Each unit names a program and an environment file that exist.
+    # Each unit names a program and a required environment file that exist.
     units = "/usr/lib/systemd/system/devart-*.service"
-    run(*root, "sh", "-c", f"sed -n 's/^EnvironmentFile=//p' {units} | xargs ls")
+    run(*root, "sh", "-c", f"sed -n 's|^EnvironmentFile=/|/|p' {units} | xargs ls")
     run(*root, "sh", "-c", f"sed -n 's/^ExecStart=//p' {units} | xargs which")
     run(*root, "grep", "-rx", "Delegate=yes", "/usr/lib/systemd/system/devart-sandbox.service.d")
 

@@ -56,6 +56,19 @@ ingress:
   # A TLS Secret for both hosts.
   tlsSecret: ""
 
+# The proxy for outbound requests. See docs/operations/network.md.
+proxy:
+  url: ""
+  # Or, for a URL with a password, a Secret with the key DEVART_PROXY_URL.
+  existingSecret: ""
+  # Domains, addresses and networks that bypass it, in addition to .svc and .cluster.local.
+  noProxy: []
+
+# A ConfigMap with PEM certificates of CAs to trust in addition to the public ones.
+caBundle:
+  configMap: ""
+  key: ca.crt
+
 # Incoming traffic. Each list holds NetworkPolicy peers.
 networkPolicy:
   enabled: true

@@ -43,6 +43,18 @@
 {{- else if eq $name "kubernetes" }}
   {{- $_ := set $secrets "SANDBOX_SECRET" "API_SANDBOX_SECRET" }}
 {{- end }}
+{{- $proxy := ternary dict ($values.proxy | default dict) (eq $name "postgrest") }}
+{{- if and $proxy.url $proxy.existingSecret }}
+  {{- fail "set either proxy.url or proxy.existingSecret" }}
+{{- else if $proxy.url }}
+  {{- $_ := set $plain "DEVART_PROXY_URL" $proxy.url }}
+{{- end }}
+{{- if or $proxy.url $proxy.existingSecret }}
+  {{- $_ := set $plain "DEVART_NO_PROXY" (concat (list ".svc" ".cluster.local") ($proxy.noProxy | default list) | join ",") }}
+{{- end }}
+{{- if ($values.caBundle).configMap }}
+  {{- $_ := merge $plain (dict "SSL_CERT_FILE" "/etc/devart-ca/ca.crt" "SSL_CERT_DIR" "/etc/ssl/certs") }}
+{{- end }}
 {{- range $variable, $value := last . }}
   {{- /* YAML numbers are floats, which would print as 1e+06. */}}
   {{- $_ := set $plain $variable (ternary (int64 $value) $value (kindIs "float64" $value)) }}
@@ -54,6 +66,11 @@
 - name: {{ $variable }}
   valueFrom:
     secretKeyRef: {name: {{ include "devart.secret" $root }}, key: {{ $key }}}
+{{- end }}
+{{- if and $proxy.existingSecret (not (hasKey $plain "DEVART_PROXY_URL")) }}
+- name: DEVART_PROXY_URL
+  valueFrom:
+    secretKeyRef: {name: {{ quote $proxy.existingSecret }}, key: DEVART_PROXY_URL}
 {{- end }}
 {{- range $variable, $value := $plain }}
 - name: {{ $variable }}

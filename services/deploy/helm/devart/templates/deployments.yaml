@@ -79,11 +79,20 @@ spec:
             {{- include "devart.containerSecurity" $ | nindent 12 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if ($.Values.caBundle).configMap }}
+            - {name: ca, mountPath: /etc/devart-ca, readOnly: true}
+            {{- end }}
             {{- if $hasTools }}
             - {name: tool-servers, mountPath: /etc/devart, readOnly: true}
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- with ($.Values.caBundle).configMap }}
+        - name: ca
+          configMap:
+            name: {{ quote . }}
+            items: [{key: {{ $.Values.caBundle.key | default "ca.crt" | quote }}, path: ca.crt}]
+        {{- end }}
         {{- if $hasTools }}
         - name: tool-servers
           secret: {secretName: {{ include "devart.name" $ }}-tool-servers}

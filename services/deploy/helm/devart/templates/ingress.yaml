@@ -4,6 +4,17 @@
 {{- if and $ingress.gatewayHost .Values.services.gateway.enabled }}
 {{- $_ := set $hosts "gateway" $ingress.gatewayHost }}
 {{- end }}
+# An Ingress cannot deny a path, so /metrics leads to this Service, which selects no pods.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "devart.metadata" (list . "blocked") | nindent 2 }}
+spec:
+  selector:
+    {{- include "devart.selector" (list . "blocked") | nindent 4 }}
+  ports:
+    - {name: http, port: 80}
+---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -23,6 +34,12 @@ spec:
     - host: {{ quote $host }}
       http:
         paths:
+          - path: /metrics
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ include "devart.name" $ }}-blocked
+                port: {name: http}
           - path: /
             pathType: Prefix
             backend:
