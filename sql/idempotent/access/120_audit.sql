@@ -122,24 +122,6 @@ create or replace trigger service_registry_update_audit
     )
     execute function devart_private.audit();
 
--- Of tasks, whom people delete. What goes by retention (680_retention.sql) goes with its content.
-create or replace function devart_private.audit_deleted_tasks()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
-    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o), o.project_id
-    from old_tasks o
-    where not exists (
-        select from devart_private.retention_rounds r
-        where r.table_name = 'tasks' and r.deletes_in = pg_current_xact_id());
-    return null;
-end
-$$;
-create or replace trigger tasks_audit after delete on devart.tasks
-    referencing old table as old_tasks
-    for each statement execute function devart_private.audit_deleted_tasks();
-
 create or replace trigger service_prices_audit after insert or update or delete
     on devart.service_prices
     for each row execute function devart_private.audit();

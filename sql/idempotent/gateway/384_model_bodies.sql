@@ -35,7 +35,21 @@ create or replace function devart_private.store_model_bodies(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_being_erased boolean;
 begin
+    -- Takes back the parts that an erasure is about to delete. It may have deleted earlier parts of
+    -- their chains already, so all parts are then inserted.
+    delete from devart_private.erased_messages e where e.ctid = any (array(
+        select o.ctid from devart_private.erased_messages o
+        where o.digest = any (p_digests) and (o.day, o.owner_id) in (
+            select (c.created_at at time zone 'UTC')::date,
+                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
+            from unnest(p_calls) with ordinality c
+            where o.digest = any (
+                p_digests[coalesce(p_ends[2 * c.ordinality - 2], 0) + 1:p_ends[2 * c.ordinality]]))
+        order by o.digest, o.day, o.owner_id, o.erasure_id for update));
+    v_is_being_erased := found;
     with chains as (
         select c.id, c.ordinality as place, k.is_messages, o.*, coalesce((
             select n.n from generate_series(o.last, o.before + 1, -1) as n (n)
@@ -58,7 +72,8 @@ begin
             case when p.n > p.before + 1 then p_digests[p.n - 1] end, p_parts[p.n]
         from (
             select c.day, c.owner_id, c.before, n.n
-            from chains c, generate_series(c.known + 1, c.last) as n (n)
+            from chains c, generate_series(
+                case when v_is_being_erased then c.before else c.known end + 1, c.last) as n (n)
             order by c.day, c.owner_id, c.is_messages, n.n - c.before, p_digests[n.n]) p
         on conflict do nothing
     )

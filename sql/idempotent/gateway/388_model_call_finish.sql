@@ -196,7 +196,8 @@ begin
         v_costs[v_at] := 0;
         v_ending[v_at] := v_call.id;
         v_result := p_results[v_at];
-        if v_is_recording and devart_private.key_stores_prompts(v_call.key_id) then
+        if v_is_recording and v_call.erased_at is null
+           and devart_private.key_stores_prompts(v_call.key_id) then
             v_stored[v_at] := v_call;
         end if;
         if v_row.has_several then

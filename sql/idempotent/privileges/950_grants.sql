@@ -413,6 +413,12 @@ grant execute on function devart.cost_report, devart.cost_report_project,
     to authenticated;
 grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
 
+-- Erasure and retention
+grant execute on function
+    devart.erase, devart.preview_erasure, devart.erasures, devart.project_retention,
+    devart.set_project_retention
+    to authenticated;
+
 -- Gateway keys
 grant select on devart.gateway_keys to authenticated;
 -- Lists of calls look up the key's name. No policy shows an agent any row.

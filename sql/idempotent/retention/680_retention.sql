@@ -97,22 +97,33 @@ set search_path = pg_catalog, pg_temp as $$
     select p_status in ('DONE', 'SKIPPED', 'CANCELLED')
 $$;
 
--- Whether the tasks of a run may go: it ended well or was cancelled, before this time, and so did
--- all forks that read its results. Others may be forked or retried, and read them again.
-create or replace function devart_private.run_may_go(p_run_id uuid, p_ended_before timestamptz)
+-- Whether the tasks of a run may go: it has expired, and so have all forks that read its results.
+-- Failed runs expire only if p_failed_before is given.
+drop function if exists devart_private.run_may_go(uuid, timestamptz);
+create or replace function devart_private.run_may_go(
+    p_run_id uuid, p_ended_before timestamptz, p_failed_before timestamptz default null
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return not exists (
         select from devart.workflow_runs r
-        where r.id = p_run_id
-          and not coalesce(
-              r.status in ('COMPLETED', 'CANCELLED') and r.finished_at < p_ended_before, false)
-    ) and not exists (
-        select from devart.run_nodes n join devart.workflow_runs f on f.id = n.run_id
-        where n.tasks_of = p_run_id
-          and not coalesce(
-              f.status in ('COMPLETED', 'CANCELLED') and f.finished_at < p_ended_before, false));
+        where r.id = any (p_run_id || array(
+                select n.run_id from devart.run_nodes n where n.tasks_of = p_run_id))
+          and not coalesce(r.finished_at < case
+              when r.status in ('COMPLETED', 'CANCELLED') then p_ended_before
+              when r.status = 'FAILED' then p_failed_before end, false));
+end
+$$;
+
+-- Without such a run, the failures of its schedule before and after it would count as consecutive.
+create or replace function devart_private.separates_failures(p_run devart.workflow_runs)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.status <> 'FAILED' and 'FAILED' is not distinct from (
+        select p.status from devart.workflow_runs p
+        where p.schedule_id = p_run.schedule_id and p.id < p_run.id order by p.id desc limit 1);
 end
 $$;
 
@@ -132,15 +143,26 @@ begin
             'run_id',
             'The run ended more than retention_days_tasks days ago, so its results may have been '
             'deleted.', '55000');
+    elsif exists (
+        select from devart.workflow_runs r
+        join devart_private.project_retention p on p.project_id = r.project_id
+        join devart.run_nodes n on n.run_id = r.id and n.tasks_of is not null
+        where r.id = p_run_id
+          and devart_private.run_may_go(n.tasks_of, p.expired_before, p.failed_expired_before)
+    ) then
+        perform devart_private.refuse_argument('run_id',
+            'The run is older than the retention period of its project, so its results may have '
+            'been deleted.', '55000');
     end if;
 end
 $$;
 
 -- Of these tasks those that may go: they ended before this time and did not fail; no money is set
 -- aside for them; their parent, their run and what depends on them read them no more; and no child
--- of theirs stays.
+-- of theirs stays. Tasks that failed before p_failed_before count as ended too.
+drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
 create or replace function devart_private.tasks_that_may_go(
-    p_ids uuid[], p_ended_before timestamptz
+    p_ids uuid[], p_ended_before timestamptz, p_failed_before timestamptz default null
 )
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -150,19 +172,22 @@ begin
     return array(
         with recursive ended as materialized (
             select t.id, t.parent_task_id from devart.tasks t
-            where t.id = any (p_ids) and devart_private.is_settled(t.status)
-              and coalesce(t.finished_at, t.created_at) < p_ended_before
+            where t.id = any (p_ids) and coalesce(t.finished_at, t.created_at) < case
+                  when devart_private.is_settled(t.status) then p_ended_before
+                  when t.status = 'FAILED' then p_failed_before end
               and not exists (
                   select from devart.holds h where h.task_id = t.id and h.status = 'HELD')
               and not exists (
                   select from devart.tasks p
-                  where p.id = t.parent_task_id and not devart_private.is_settled(p.status))
+                  where p.id = t.parent_task_id and not devart_private.is_settled(p.status)
+                    and (p.status = 'FAILED' and p.finished_at < p_failed_before) is not true)
               and not exists (
                   select from devart_private.dependents(t.id) d (id)
                   join devart.tasks n on n.id = d.id
-                  where not devart_private.is_settled(n.status))
+                  where not devart_private.is_settled(n.status)
+                    and (n.status = 'FAILED' and n.finished_at < p_failed_before) is not true)
               and (t.workflow_run_id is null
-                   or devart_private.run_may_go(t.workflow_run_id, p_ended_before))
+                   or devart_private.run_may_go(t.workflow_run_id, p_ended_before, p_failed_before))
         ), above (id) as (
             -- A child stays.
             select e.id from ended e
@@ -197,6 +222,9 @@ begin
     select m.thinned_to, m.place_uuid is not null into v_thinned_to, v_is_being_thinned
     from devart_private.monthly_tables m where m.table_name = 'task_events';
     delete from devart.task_events e where e.task_id = any (p_ids) and e.at < v_thinned_to;
+    -- The rest of the history goes with its month, but its errors and reasons go now.
+    update devart.task_events e set detail = null
+    where e.task_id = any (p_ids) and e.detail is not null;
     if v_is_being_thinned then
         execute 'delete from devart_private.task_events_kept k where k.task_id = any ($1)'
         using p_ids;
@@ -271,10 +299,7 @@ begin
           and r.id <> all ((select devart_private.put_off('forget_runs'))::uuid[])
           and devart_private.run_may_go(r.id, v_next.ended_before)
           and not exists (select from devart.tasks t where t.workflow_run_id = r.id)
-          -- Without it the failures of its schedule before and after it would be in a row.
-          and 'FAILED' is distinct from (
-              select p.status from devart.workflow_runs p
-              where p.schedule_id = r.schedule_id and p.id < r.id order by p.id desc limit 1)
+          and not devart_private.separates_failures(r)
         order by r.id for update skip locked));
 end
 $$;

@@ -51,6 +51,15 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
 $$;
 
+-- What an erasure puts in the place of a key whose response it has removed.
+create or replace function devart_private.erased_key(p_key text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return 'erased:' || encode(sha256(convert_to(p_key, 'UTF8')), 'hex');
+end
+$$;
+
 drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
@@ -75,6 +84,14 @@ begin
             devart_private.role_of_principal(begin_idempotent.principal))
     on conflict do nothing;
     if found then
+        if exists (
+            select from devart_private.idempotency i
+            where i.principal = begin_idempotent.principal
+              and i.key = (select devart_private.erased_key(begin_idempotent.key))
+        ) then
+            perform devart_private.refuse_argument('Idempotency-Key',
+                'This request was already carried out, and its response has been erased.', '55000');
+        end if;
         return null;
     end if;
     select i.* into v_kept from devart_private.idempotency i

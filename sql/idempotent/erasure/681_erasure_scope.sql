@@ -1,0 +1,139 @@
+-- Finds the tasks, runs and calls that an erasure covers (docs/design/erasure.md).
+
+-- Returns how many of the ids are new.
+create or replace function devart_private.note_erased(
+    p_erasure_id uuid, p_kind text, p_ids uuid[], p_stage text default 'found'
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    insert into devart_private.erased_ids (erasure_id, id, kind, stage)
+    select p_erasure_id, n.id, p_kind, p_stage from unnest(p_ids) n (id) where n.id is not null
+    on conflict do nothing;
+    get diagnostics v_count = row_count;
+    if v_count > 0 then
+        update devart_private.erasures e
+        set counts = e.counts
+            || jsonb_build_object(p_kind, coalesce((e.counts -> p_kind)::bigint, 0) + v_count)
+        where e.id = p_erasure_id;
+    end if;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.is_erased(p_erasure_id uuid, p_id uuid)
+returns boolean language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.erased_ids i where i.erasure_id = p_erasure_id and i.id = p_id);
+end
+$$;
+
+create or replace function devart_private.mentions_erased(p_erasure_id uuid, p_json jsonb)
+returns boolean language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from jsonb_path_query(
+            p_json, 'strict $.** ? (@ like_regex "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")') m
+        where devart_private.is_erased(p_erasure_id, (m #>> '{}')::uuid));
+end
+$$;
+
+create or replace function devart_private.next_erased(
+    p_erasure_id uuid, p_kind text, p_stage text, p_limit int
+)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select array_agg(n.id) from (
+            select i.id from devart_private.erased_ids i
+            where i.stage = p_stage and i.stage <> 'erased' and i.kind = p_kind
+              and i.erasure_id = p_erasure_id
+            order by i.id desc limit p_limit) n);
+end
+$$;
+
+create or replace function devart_private.advance_erased(
+    p_erasure_id uuid, p_ids uuid[], p_stage text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.erased_ids i set stage = p_stage
+    where i.erasure_id = p_erasure_id and i.id = any (p_ids)
+$$;
+
+-- Adds the records that belong to these tasks. Returns how many of them need further work.
+create or replace function devart_private.note_task_records(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.note_erased(p_erasure_id, 'approvals', array(
+        select a.id from devart.approvals a where a.subject_id = any (p_ids)), 'erased');
+    perform devart_private.note_erased(p_erasure_id, 'files', array(
+        select f.upload_id from devart_private.files f where f.task_id = any (p_ids)), 'erased');
+    return devart_private.note_erased(p_erasure_id, 'model_calls', array(
+            select c.id from devart.model_calls c
+            where c.task_id = any (p_ids) and c.erased_at is null))
+        + devart_private.note_erased(p_erasure_id, 'tool_calls', array(
+            select c.id from devart.tool_calls c where c.task_id = any (p_ids)))
+        + devart_private.note_erased(p_erasure_id, 'sandboxes', array(
+            select s.id from devart.agent_sandboxes s where s.task_id = any (p_ids)));
+end
+$$;
+
+-- Adds everything that may hold a copy of these tasks' content: children, forks, later turns of
+-- their conversations, and their runs. Returns how many ids are new.
+create or replace function devart_private.follow_tasks(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.note_task_records(p_erasure_id, p_ids)
+        + devart_private.note_erased(p_erasure_id, 'tasks', array(
+            select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
+            union all
+            select c.task_id from devart_private.task_copies c where c.original_id = any (p_ids)
+            union all
+            select later.task_id from (
+                select c.key_id, min(c.turn) as turn from devart_private.conversation_turns c
+                where c.task_id = any (p_ids) and not c.is_copy group by c.key_id) earliest
+            join devart_private.conversation_turns later
+                on later.key_id = earliest.key_id and later.turn > earliest.turn
+                and not later.is_copy))
+        + devart_private.note_erased(p_erasure_id, 'runs', array(
+            select t.workflow_run_id from devart.tasks t where t.id = any (p_ids)));
+end
+$$;
+
+create or replace function devart_private.follow_runs(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.note_erased(p_erasure_id, 'tasks', array(
+            select t.id from devart.tasks t where t.workflow_run_id = any (p_ids)))
+        + devart_private.note_erased(p_erasure_id, 'runs', array(
+            select r.id from devart.workflow_runs r where r.forked_from = any (p_ids)));
+end
+$$;
+
+-- Follows one batch. Returns whether nothing was left to follow.
+create or replace function devart_private.follow_erased(p_erasure_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tasks uuid[] := devart_private.next_erased(p_erasure_id, 'tasks', 'found', 100);
+    v_runs uuid[] := devart_private.next_erased(p_erasure_id, 'runs', 'found', 20);
+begin
+    if v_tasks || v_runs is null then
+        return true;
+    end if;
+    perform devart_private.follow_tasks(p_erasure_id, v_tasks);
+    perform devart_private.follow_runs(p_erasure_id, v_runs);
+    perform devart_private.advance_erased(p_erasure_id, v_tasks || v_runs, 'followed');
+    return false;
+end
+$$;

@@ -1,0 +1,213 @@
+-- Cancels and deletes the tasks and runs of an erasure.
+
+-- Runs a statement, in which %s is the table, on a monthly table and on the rows that thin_months
+-- has already copied out of it.
+create or replace function devart_private.change_all_months(
+    p_table text, p_statement text, p_argument anyelement
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_table regclass;
+begin
+    foreach v_table in array array[
+        to_regclass('devart.' || p_table), to_regclass('devart_private.' || p_table || '_kept')]
+    loop
+        continue when v_table is null;
+        execute format(p_statement, v_table) using p_argument;
+    end loop;
+end
+$$;
+
+-- Deletes the tasks' queued GitHub messages, and the events with a key that only they wait for.
+create or replace function devart_private.erase_task_messages(p_erasure_id uuid, p_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.outbox o
+    using devart_private.github_links l join devart_private.github_said s on s.link_id = l.id
+    where (l.task_id = any (p_ids) or l.run_id = any (p_ids)) and o.id = s.outbox_id;
+    delete from devart.events v
+    using devart_private.erasures e, (
+        select w.event_name, w.event_key from devart.task_waits w where w.task_id = any (p_ids)
+        union
+        select s.result ->> 'name', s.result ->> 'key' from devart.task_steps s
+        where s.task_id = any (p_ids) and s.effect = 'wait' and s.result ->> 'reason' = 'event') a
+    where e.id = p_erasure_id and e.kind <> 'retention' and v.key <> ''
+      and (v.name, v.key, v.project_id) = (a.event_name, a.event_key, e.project_id)
+      and not exists (
+          select from devart.task_waits w
+          where w.kind = 'event' and w.task_id <> all (p_ids)
+            and (w.event_name, w.event_key, w.project_id) = (v.name, v.key, v.project_id))
+$$;
+
+-- p_ids: tasks or runs. Returns whether any was open.
+create or replace function devart_private.cancel_erased(p_ids uuid[])
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_was_open boolean := false;
+    v_id uuid;
+begin
+    perform devart_private.lock_with_dependents(p_ids, false);
+    foreach v_id in array p_ids loop
+        update devart.tasks t
+        set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+            last_error = 'Cancelled by an erasure.'
+        where t.id = v_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+        if found or devart_private.end_run(v_id, 'CANCELLED', 'Cancelled by an erasure.') then
+            v_was_open := true;
+        end if;
+    end loop;
+    return v_was_open;
+end
+$$;
+
+-- Follows or cancels one batch. Runs come first, so that none reacts to its cancelled tasks.
+-- Returns whether nothing was left.
+create or replace function devart_private.stop_erased_work(p_erasure_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    if not devart_private.follow_erased(p_erasure_id) then
+        return false;
+    end if;
+    v_ids := coalesce(
+        devart_private.next_erased(p_erasure_id, 'runs', 'followed', 20),
+        devart_private.next_erased(p_erasure_id, 'tasks', 'followed', 100));
+    if v_ids is null then
+        return true;
+    end if;
+    perform devart_private.erase_task_messages(p_erasure_id, v_ids || array(
+        select t.id from devart.tasks t
+        where t.workflow_run_id = any (v_ids) and t.status = 'WAITING'));
+    perform devart_private.cancel_erased(v_ids);
+    perform devart_private.advance_erased(p_erasure_id, v_ids, 'cancelled');
+    return false;
+end
+$$;
+
+-- Some of the tasks may have been deleted before.
+create or replace function devart_private.erase_tasks(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- Reports read the customer and the user from the task, so its charges take them over.
+    perform devart_private.change_all_months('charges', $sql$
+        update %s c
+        set idempotency_key = null, reason = null,
+            usage = devart_private.usage_without_text(c.usage),
+            user_id = coalesce(c.user_id, o.user_id),
+            tags = case when o.customer is null then c.tags
+                else devart_private.with_customer(c.tags, o.customer) end
+        from (
+            select n.id, t.customer, (
+                select u.id
+                from unnest(l.creator_ids || t.created_by) with ordinality u (id, place)
+                join auth.users a on a.id = u.id order by u.place limit 1) as user_id
+            from unnest($1) n (id)
+            left join devart.tasks t on t.id = n.id
+            left join devart_private.task_lines l on l.task_id = t.id offset 0) o
+        where c.task_id = o.id$sql$, p_ids);
+    perform devart_private.forget_tasks(p_ids);
+    delete from devart_private.task_copies c where c.original_id = any (p_ids);
+    delete from devart_private.rate_limited_requests r where r.task_id = any (p_ids);
+    perform devart_private.erase_remarks(p_ids);
+end
+$$;
+
+-- Removes what other rows say about these tasks or runs.
+create or replace function devart_private.erase_remarks(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.put_off_rows p where p.row_id = any (p_ids);
+    -- Any statement that changes stops makes all new work wait.
+    if exists (select from devart.stops s where s.scope_id = any (p_ids)) then
+        delete from devart.stops s where s.scope_id = any (p_ids);
+    end if;
+end
+$$;
+
+-- Erases one batch of calls, sandboxes, tasks or runs. Returns whether nothing was left.
+-- Errors: 55006 it has to wait.
+create or replace function devart_private.erase_work(p_erasure devart_private.erasures)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_kind text;
+    v_ids uuid[];
+begin
+    if not devart_private.stop_erased_work(p_erasure.id) then
+        return false;
+    end if;
+    foreach v_kind in array '{model_calls,tool_calls,sandboxes,tasks,runs}'::text[] loop
+        v_ids := case when v_kind in ('tasks', 'runs')
+            then devart_private.next_erased(p_erasure.id, v_kind, 'cancelled', 50)
+            else devart_private.next_erased(p_erasure.id, v_kind, 'found', 500) end;
+        exit when v_ids is not null;
+    end loop;
+    if v_ids is null then
+        return true;
+    elsif exists (
+        select from devart.holds h where h.id = any (v_ids) and h.for_gateway and h.status = 'HELD'
+    ) then
+        raise exception 'A call is still running.' using errcode = '55006';
+    end if;
+    case v_kind
+    when 'model_calls' then
+        perform devart_private.erase_model_calls(p_erasure, v_ids);
+    when 'tool_calls' then
+        perform devart_private.note_erased_tags(p_erasure, array(
+            select distinct c.tags from devart.tool_calls c where c.id = any (v_ids)));
+        delete from devart.tool_calls c where c.id = any (v_ids);
+    when 'sandboxes' then
+        if exists (
+            select from devart.agent_sandboxes s
+            where s.id = any (v_ids) and (s.ended_at is null or s.charge_id is not null)
+        ) then
+            raise exception 'A sandbox is still running.' using errcode = '55006';
+        end if;
+        delete from devart.agent_sandboxes s where s.id = any (v_ids);
+    else
+        -- A user may have retried or forked one of them in the meantime.
+        if devart_private.cancel_erased(v_ids)
+           or devart_private.follow_tasks(p_erasure.id, v_ids)
+              + devart_private.follow_runs(p_erasure.id, v_ids) > 0 then
+            return false;
+        elsif v_kind = 'tasks' then
+            perform devart_private.erase_tasks(v_ids);
+        else
+            perform devart_private.erase_remarks(v_ids);
+            perform devart_private.forget_runs(v_ids);
+        end if;
+    end case;
+    perform devart_private.advance_erased(p_erasure.id, v_ids, 'erased');
+    return false;
+end
+$$;
+
+-- Deletes a customer's budget, or a user's requests for a higher one.
+create or replace function devart_private.erase_budget_records(p_erasure devart_private.erasures)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    with budgets as (
+        delete from devart.budgets b
+        where b.scope = 'customer' and b.scope_id = p_erasure.subject_id returning b.id
+    ), requests as (
+        delete from devart.approvals a using devart.budgets b
+        where b.scope = 'user' and a.subject_id = b.id and b.scope_id
+            = devart_private.member_scope_id(p_erasure.project_id, p_erasure.subject_id)
+        returning a.id
+    )
+    select array(table budgets union all table requests) into v_ids;
+    perform devart_private.note_erased(p_erasure.id, 'budgets',
+        v_ids || case when p_erasure.kind = 'customer' then p_erasure.subject_id end, 'erased');
+    perform devart_private.wake_waiting(n.id) from unnest(v_ids) n (id);
+    return true;
+end
+$$;
