@@ -79,6 +79,7 @@ nav:
       - operations/backup.md
       - operations/monitoring.md
       - operations/retention.md
+      - operations/erasure.md
       - operations/security.md
       - operations/access.md
       - operations/accounts.md

@@ -16,6 +16,7 @@ mod console;
 mod dashboards;
 mod database;
 mod docs;
+mod erasure;
 mod gateway;
 mod github;
 mod installation;

@@ -60,6 +60,7 @@ files! {
     members_see_only_their_project: "projects.test.mjs"
     costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
     webhooks_are_added_tested_and_resent: "webhooks.test.mjs"
+    data_is_erased_after_a_preview: "erasure.test.mjs"
     viewers_only_look: "roles.test.mjs"
     a_pull_request_is_on_its_task_and_delivered_again: "pull_requests.test.mjs"
     everything_is_stopped_and_goes_on: "stop.test.mjs"

@@ -145,6 +145,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.add_model devart.remove_model devart.test_model devart.update_model_prices
          devart.delete_budget devart.end_service_price devart.increase_budget
          devart.set_member_budget devart.share_service devart.update_budget_defaults
+         devart.erase devart.erasures devart.preview_erasure devart.project_retention
+         devart.set_project_retention
          devart.release_charge devart.set_service_price devart.update_budget devart.update_service",
         "refuses who may not manage this money; nobody may write charges and prices by hand",
     ),

@@ -137,6 +137,7 @@ sql_enums! {
         People = "people",
         /// Documents.
         Knowledge = "knowledge",
+        Config = "config",
     }
 
     /// Whether what a task says was written by people and agents of one's own.

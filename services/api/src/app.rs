@@ -98,6 +98,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::me::router())
         .merge(routes::saved_views::router())
         .merge(routes::people::router())
+        .merge(routes::erasures::router())
         .merge(routes::group_roles::router())
         .merge(routes::projects::router())
         .merge(routes::audit::router())

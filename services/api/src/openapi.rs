@@ -50,6 +50,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "settings", description = "Settings that operators may change while devart runs"),
         (name = "projects", description = "Projects, their members, and billing users"),
         (name = "people", description = "Users, roles and the audit log"),
+        (name = "erasure", description = "Erasure of data, and retention periods"),
         (name = "sessions", description = "Logging in"),
         (name = "github", description = "Pull request rules, reviews and comments"),
         (name = "webhooks", description = "Outgoing webhooks, and incoming ones from GitHub"),

@@ -91,6 +91,8 @@ const JOBS: &[(&str, &[&str])] = &[
             "settings set retention_days_tasks 30",
             "init --database-url postgres://postgres@localhost/devart",
             "migrate --database-url postgres://devart@localhost/devart",
+            "retention --tasks 30 --failed-tasks 60",
+            "erase --customer c_42",
             "backup /backups/monday",
             "restore /backups/monday",
             "schema",

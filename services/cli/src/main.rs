@@ -14,10 +14,10 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, audit, backup, budget, call, costs, github, group, key, knowledge, limit,
-    login, marketplace, migrate, model, outbox, project, restore, sandbox, schedule, service,
-    service_account, settings, slack, stop, task, telegram, token, tool, user, webhook, whoami,
-    why, workflow,
+    agent, approval, audit, backup, budget, call, costs, erase, github, group, key, knowledge,
+    limit, login, marketplace, migrate, model, outbox, project, restore, retention, sandbox,
+    schedule, service, service_account, settings, slack, stop, task, telegram, token, tool, user,
+    webhook, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -111,6 +111,10 @@ enum Command {
     /// Map the identity provider's groups to roles in projects
     #[command(subcommand)]
     Group(group::Group),
+    /// Erase the content of a customer, task, call, user or tag
+    Erase(erase::Erase),
+    /// Show or change how long a project keeps its data
+    Retention(retention::Retention),
     /// List, replay and purge outgoing messages and dead letters
     #[command(subcommand)]
     Outbox(outbox::Outbox),
@@ -231,6 +235,8 @@ async fn run(command: Command) -> Result<()> {
         Command::Limit(command) => limit::run(command).await,
         Command::Tool(command) => tool::run(command).await,
         Command::Key(command) => key::run(command).await,
+        Command::Erase(command) => erase::run(command).await,
+        Command::Retention(command) => retention::run(command).await,
         Command::Group(command) => group::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Call(command) => call::run(command).await,

@@ -1,5 +1,5 @@
 -- The passes of an erasure, in order. In the SQL below, $1 is the erasure and r a row of `source`.
--- A pass with a source walks it by `key`, among the rows that the indexed condition `among` selects,
+-- A pass with a source walks it by `key`, within the indexed condition `among`,
 -- and {batch} stands for one batch. A pass without one repeats its statement until it returns true.
 -- A preview runs the passes whose names begin with "find".
 
@@ -19,7 +19,7 @@ declare
     v_find_calls constant text := $sql$
         select devart_private.note_erased(($1).id, %1$L, array_agg(r.id)),
             devart_private.note_erased(($1).id, 'tasks', array_agg(distinct r.task_id))
-        from devart.%1$I r
+        from {source} r
         where {batch} and (r.tags @> ($1).tag or r.user_id = ($1).subject_id)$sql$;
     v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
     v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';

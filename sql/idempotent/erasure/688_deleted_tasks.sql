@@ -1,4 +1,4 @@
--- What remains of a deleted task: its history, an audit entry, and its approvals without their text.
+-- What remains of a deleted task: its history, an audit entry, and its approvals without text.
 
 -- A row of an audit entry, with nothing that a customer or an agent wrote.
 create or replace function devart_private.audited_without_content(p_table text, p_row jsonb)

@@ -80,7 +80,7 @@ begin
         returning r.project_id
     )
     insert into devart_private.erasures (project_id, kind, keep_tags, requested_by)
-    select d.project_id, 'retention', true, 'system' from due d;
+    select d.project_id, 'retention', true, devart_private.actor() from due d;
 end
 $$;
 
@@ -119,7 +119,8 @@ begin
         -- A user may have retried one before it was locked.
         v_ids := devart_private.tasks_that_may_go(v_ids, v_at.ended_before, v_at.failed_before);
         exit when v_ids = '{}';
-        p_ids := array(select distinct t.parent_task_id from devart.tasks t where t.id = any (v_ids));
+        p_ids := array(
+            select distinct t.parent_task_id from devart.tasks t where t.id = any (v_ids));
         perform devart_private.note_erased(p_erasure.id, 'tasks', v_ids, 'erased');
         perform devart_private.note_task_records(p_erasure.id, v_ids);
         perform devart_private.erase_tasks(v_ids);

@@ -355,6 +355,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.begin_step(t.id, '{token}', 'mail', 'once')
         from devart.tasks t where t.id = '{message}'"),
     ("authenticated", "select devart.set_member_budget(50), devart.share_service('{service}')"),
+    ("authenticated", "select devart.preview_erasure('nobody'), devart.erase('nobody'), devart.erasures()"),
+    ("authenticated", "select devart.set_project_retention(pg_catalog.jsonb_build_object('task_days', 30)), devart.project_retention()"),
     ("authenticated", "select devart.update_budget_defaults(pg_catalog.jsonb_build_object('customer_budget_usd', 5))"),
     ("devart_owner", "select devart_private.release_unsent_calls('{}', 1)"),
     ("authenticated", "select devart.cost_report('{user,key,month,tag:a}'), devart.cost_report_project('{user}')"),

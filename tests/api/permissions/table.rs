@@ -616,6 +616,27 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"budget_usd": 6}"#,
         "---+-----+-",
     ),
+    ("GET", "/api/erasures", "", "---+-----+-"),
+    ("GET", "/api/erasures/{erasure}", "", "---+-----+-"),
+    (
+        "POST",
+        "/api/erasures",
+        r#"{"task": "{dead}"}"#,
+        "---+-----+-",
+    ),
+    (
+        "POST",
+        "/api/erasures/preview",
+        r#"{"task": "{dead}"}"#,
+        "---+-----+-",
+    ),
+    ("GET", "/api/retention", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/retention",
+        r#"{"task_days": 30}"#,
+        "---+-----+-",
+    ),
     ("GET", "/api/budgets/defaults", "", "-+++++-+++-"),
     (
         "PUT",

@@ -44,6 +44,10 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
         let task = create(&db.owner, json!({"title": "waiting"})).await?;
         things.push(("{task}", task.to_string()));
     }
+    if names(&["{erasure}"]) {
+        let erase = sqlx::query_scalar("select devart.erase('nobody')::text");
+        things.push(("{erasure}", erase.fetch_one(&db.owner).await?));
+    }
     if names(&["{dead}"]) {
         things.push(("{dead}", dead_task(db).await?.to_string()));
     }

@@ -32,6 +32,7 @@ const SENSIBLE: &[(&str, &str)] = &[
         "update_budget_defaults.changes",
         r#"'{"task_budget_usd": 2}'"#,
     ),
+("erase.customer", "'nobody'"),("erase.task", "null"),("erase.call", "null"),("erase.user_email", "null"),("erase.tag", "null"),("preview_erasure.customer", "'nobody'"),("preview_erasure.task", "null"),("preview_erasure.call", "null"),("preview_erasure.user_email", "null"),("preview_erasure.tag", "null"),("erase.keep_tags", "false"),("set_project_retention.retention", r#"'{"task_days": 30}'"#),
     ("set_member_budget.period", "'month'"),
     ("set_rate_limit.scope", "'agent'"),
     ("set_rate_limit.scope_id", "<agent.id>"),

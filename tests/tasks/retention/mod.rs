@@ -274,12 +274,12 @@ async fn what_people_delete_is_still_in_the_audit_log() -> Result<()> {
         .bind(task_id)
         .execute(&db.owner)
         .await?;
-    let title: String = sqlx::query_scalar(
-        "select before ->> 'title' from devart.audit_log where table_name = 'tasks'",
-    )
-    .fetch_one(&db.owner)
-    .await?;
-    assert_eq!(title, "deleted by hand");
+    let entry: String =
+        sqlx::query_scalar("select before::text from devart.audit_log where table_name = 'tasks'")
+            .fetch_one(&db.owner)
+            .await?;
+    assert!(entry.contains(&task_id.to_string()), "{entry}");
+    assert!(!entry.contains("deleted by hand"), "{entry}");
     Ok(())
 }
 

@@ -15,6 +15,7 @@ pub mod completions;
 pub mod conversations;
 pub mod cost_report;
 pub mod deployments;
+pub mod erasures;
 mod error;
 pub mod files;
 pub mod gateway;

@@ -17,6 +17,7 @@ pub mod conversation;
 pub mod cost_report;
 pub mod delivery;
 pub mod deployment;
+pub mod erasure;
 pub mod file;
 pub mod gateway;
 pub mod gateway_key;

@@ -13,6 +13,7 @@ pub mod claims;
 pub mod conversations;
 pub mod cost_report;
 pub mod deployments;
+pub mod erasures;
 pub mod files;
 pub mod gateway;
 pub mod gateway_keys;

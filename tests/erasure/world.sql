@@ -1,0 +1,183 @@
+-- Writes markers through the public functions, and looks for them in every table.
+
+select devart.set_setting('lease_seconds', '3600');
+select devart.set_setting('outbox_topics',
+    '["telegram.alert", "rabbitmq.task", "notify.trace", "notify.webhook"]');
+-- Nothing sends these: devart-notify is not running.
+select devart.create_webhook_endpoint('https://hook.invalid', '{*}');
+select devart.update_budget_defaults('{"customer_budget_usd": 50, "task_budget_usd": 20}');
+select devart.create_workflow('{"name": "w", "templates": [
+    {"key": "a", "title_template": "{{name}}", "max_retries": 0},
+    {"key": "b", "title_template": "then {{name}}", "depends_on": ["a"]}],
+    "variables_schema": {"type": "object", "properties": {"name": {"type": "string"}}}}');
+
+create schema probe;
+create table probe.leases (task_id uuid, token uuid);
+
+-- A row's text has compressed values in full, and bytes as hexadecimal digits. The index of titles
+-- fills in the background, so its rows count only once their task is gone.
+create function probe.find(marker text) returns jsonb language plpgsql as $$
+declare
+    t record;
+    n bigint;
+    hits jsonb := '{}';
+begin
+    for t in
+        select c.oid::regclass as id, c.relname from pg_class c
+        where c.relkind in ('r', 'p', 'm') and not c.relispartition
+          and c.relnamespace::regnamespace::text not in ('pg_catalog', 'information_schema')
+    loop
+        execute format('select count(*) from %s r where (r.*)::text ~* $1 %s', t.id, case t.relname
+            when 'task_titles' then 'and task_id not in (select id from devart.tasks)' end)
+        into n using marker || '|' || encode(convert_to(marker, 'UTF8'), 'hex');
+        hits := hits || jsonb_build_object(t.relname, nullif(n, 0));
+    end loop;
+    return nullif(jsonb_strip_nulls(hits), '{}');
+end
+$$;
+
+create function probe.bills() returns jsonb language sql as $$
+    select jsonb_build_array(
+        (select jsonb_agg(r) from devart.cost_report('{project,user,key,model,day,tag:team}') r),
+        (select jsonb_agg(r.spent_usd) from devart.cost_report('{customer}') r),
+        (select sum(amount_usd) from devart.charges),
+        (select count(*) from devart_private.audit_budgets()))
+$$;
+
+-- Computes the daily sums again, as the next day does.
+create function probe.sum_up() returns void language sql as $$
+    select from devart_private.ledger_progress for update;
+    update devart_private.ledger_progress set indexed_to = devart.uuid_v7();
+    delete from devart_private.report_days;
+    insert into devart_private.report_days select * from devart_private.report_between(
+        '00000000-0000-0000-0000-000000000000', devart_private.summed_up_to());
+$$;
+
+create function probe.prompts(who text) returns jsonb language sql as $$
+    select jsonb_agg(b.request order by c.created_at, c.id)
+    from devart.model_calls c, devart.model_call_bodies(c.id) b where c.customer = who
+$$;
+
+create function probe.claim(task uuid) returns uuid language sql as $$
+    select lease_token from devart.start_task(task, (select id from devart.agents))
+$$;
+
+create function probe.start(task uuid) returns text language sql as $$
+    insert into probe.leases values (task, probe.claim(task));
+    select devart.gateway_token(task, token) from probe.leases where task_id = task
+$$;
+
+-- Leaves the task paused and waiting for an approval, with a child, a fork and a repetition.
+create function probe.work(task uuid, m text) returns void language plpgsql as $$
+declare
+    lease uuid := (select token from probe.leases where task_id = task);
+    j jsonb := jsonb_build_object(m, m);
+    service uuid := (select id from devart.models);
+    other uuid;
+begin
+    perform devart.begin_step(task, lease, m), devart.complete_step(task, lease, m, j);
+    perform devart.begin_step(task, lease, 'bad'), devart.fail_step(task, lease, 'bad', m);
+    perform devart.append_task_logs(task, lease, array[m]);
+    perform devart.finish_tool_call(task, lease,
+        (devart.begin_tool_call(task, lease, 'lookup', j::text) ->> 'call_id')::uuid, j::text);
+    perform devart.charge_service(service, 0.01, task, m);
+    perform devart.correct_charge(c.id, -0.001, m) from devart.charges c
+    where c.task_id = task and c.amount_usd = 0.01;
+    perform devart.emit_event('paid', j, m), devart.await_event(task, lease, 'paid', key => m);
+
+    select id into other from devart.create_task(m, parent_task_id => task);
+    perform devart.complete_task(other, probe.claim(other), j);
+    select id into other from devart.fork_task(task, 2);
+    perform devart.report_task_failure(other, probe.claim(other), m, false);
+    select id into other from devart.replay_task(other);
+    perform devart.ask_question(other, probe.claim(other), m);
+
+    perform devart.request_approval(task, lease, convert_to(m, 'UTF8'), summary => m);
+    perform devart.decide_approval(a.id, 'reject', m) from devart.approvals a
+    where a.subject_id = task;
+    lease := probe.claim(task);
+    perform devart.write_streams(jsonb_build_array(jsonb_build_object(
+        'task_id', task, 'lease_token', lease, 'offset', 0,
+        'items', jsonb_build_array(jsonb_build_object('chunk', to_jsonb(m)::text)))));
+    perform devart.begin_tool_call(task, lease, 'refund', j::text, approval => true);
+    perform devart.pause('task', task, m);
+end
+$$;
+
+-- A run that has failed, a fork of it that is open, and a budget of the customer's own.
+create function probe.run(m text) returns void language plpgsql as $$
+declare
+    run uuid;
+begin
+    select r.id into run from devart.workflows w,
+        devart.trigger_workflow(w.id, jsonb_build_object('name', m), m, m) r;
+    perform devart.report_task_failure(t.id, probe.claim(t.id), m, false)
+    from devart.tasks t where t.workflow_run_id = run and t.status = 'TODO';
+    set constraints all immediate;
+    perform devart.fork_run(run, 'a');
+    perform devart.update_budget(b.id, '{"budget_usd": 60}') from devart.budgets b
+    where b.customer = m;
+end
+$$;
+
+-- Runs an erasure until it has deleted the system prompt, but not yet the message after it.
+create function probe.erase_halfway(who text) returns void language plpgsql as $$
+declare
+    erasure uuid := devart.erase(who);
+begin
+    for n in 1..100 loop
+        perform devart_private.run_erasure(erasure, '0', false);
+        exit when (select pass from devart_private.erasures) = 'messages';
+    end loop;
+    with gone as (
+        delete from devart_private.model_messages where content like '%Be brief%' returning digest)
+    delete from devart_private.erased_messages where digest in (table gone);
+    assert found;
+end
+$$;
+
+-- Copies the only call, each time with a message and a free charge of its own.
+create function probe.multiply_call(total int) returns void language sql as $$
+    with ids as (select devart.uuid_v7() as id from generate_series(2, total)),
+    calls as (
+        insert into devart.model_calls select n.* from devart.model_calls c, ids,
+            jsonb_populate_record(c, jsonb_build_object('id', ids.id)) n),
+    charges as (
+        insert into devart.charges select n.* from devart.charges c, ids, jsonb_populate_record(
+            c, jsonb_build_object('id', ids.id, 'hold_id', null, 'amount_usd', 0)) n
+        where c.kind = 'settle'),
+    messages as (
+        insert into devart_private.model_messages
+        select m.day, m.owner_id, ids.id, m.previous, m.content
+        from devart_private.model_messages m, ids where m.content like '%Zorblat%')
+    insert into devart_private.model_bodies select n.* from devart_private.model_bodies b, ids,
+        jsonb_populate_record(b, jsonb_build_object('call_id', ids.id, 'messages', ids.id)) n
+$$;
+
+-- Tasks that ended ten days ago or today. The first model call becomes ten days old too.
+create function probe.make_old() returns void language plpgsql as $$
+declare
+    past timestamptz := now() - interval '10 days';
+    call devart.model_calls;
+begin
+    perform devart.create_task(n) from unnest('{old done,new done,old failed,new failed}'::text[]) n;
+    perform devart.create_task('child of ' || t.title, parent_task_id => t.id)
+    from devart.tasks t where t.title like 'old %';
+    perform devart.trigger_workflow(id, '{"name": "old of a failed run"}') from devart.workflows;
+    perform devart.complete_task(id, probe.claim(id)) from devart.tasks where title ~ 'child|done';
+    perform devart.report_task_failure(id, probe.claim(id), left(title, 3) || ' error', false)
+    from devart.tasks where status = 'TODO';
+    set constraints all immediate;
+    perform devart_private.end_runs(10);
+    perform set_config('devart.project', 'other', true);
+    perform devart.cancel_task(id) from devart.create_task('other project');
+    update devart.tasks set finished_at = past where title not like 'new %';
+    update devart.workflow_runs set finished_at = past;
+
+    select * into call from devart.model_calls order by created_at limit 1;
+    insert into devart.model_calls select * from jsonb_populate_record(
+        call, jsonb_build_object('id', devart_private.first_id_at(past)));
+    update devart_private.model_bodies set call_id = devart_private.first_id_at(past)
+    where call_id = call.id;
+end
+$$;
