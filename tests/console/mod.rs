@@ -54,6 +54,7 @@ files! {
     failed_tasks_are_found_and_explained: "troubleshooting.test.mjs"
     the_console_works_below_a_path: "base_path.test.mjs"
     model_calls_are_metered_and_shown: "calls.test.mjs"
+    a_complaint_is_traced_to_its_cause: "search.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
@@ -119,9 +120,11 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     };
     let provider = MockProvider::start(0).await?;
     let gateway = match file {
-        "rollout.test.mjs" | "calls.test.mjs" | "keys.test.mjs" | "applications.test.mjs" => {
-            Some(Gateway::start(&db, &provider.url).await?)
-        }
+        "rollout.test.mjs"
+        | "calls.test.mjs"
+        | "search.test.mjs"
+        | "keys.test.mjs"
+        | "applications.test.mjs" => Some(Gateway::start(&db, &provider.url).await?),
         "tools.test.mjs" => {
             let folder = browser::folder().display().to_string();
             let servers = format!("{folder}/tool_servers.json");

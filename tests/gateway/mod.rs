@@ -20,6 +20,7 @@ mod rate_limits;
 mod record;
 mod replay;
 mod requests;
+mod search;
 mod unfinished;
 
 use anyhow::{Context, Result, ensure};

@@ -20,6 +20,7 @@ pub struct Pools {
     pub people: PgPool,
     /// For searches, which take longest.
     pub searches: PgPool,
+    pub search_timeout: Duration,
     /// For periodic work.
     pub upkeep: PgPool,
     /// For the question whether the database can serve.
@@ -46,6 +47,7 @@ impl Pools {
             agents: pool(connections, timeout)?,
             people: pool(connections, timeout)?,
             searches: pool(searches.search_connections, searches.search_timeout)?,
+            search_timeout: searches.search_timeout,
             upkeep: pool(1, timeout)?,
             readiness: pool(1, timeout)?,
         })

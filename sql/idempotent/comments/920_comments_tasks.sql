@@ -39,6 +39,9 @@ comment on function devart.change_tasks is
 comment on function devart.find_tasks is
     'Returns the ids of visible tasks that match all non-null filters, newest first. q searches '
     'titles.';
+comment on function devart.search_tasks is
+    'Returns the tasks among ids whose title, description, payload, result or last error contains '
+    'text, newest first. After max_ms it stops, and adds the last id it read with a null excerpt.';
 comment on function devart.find_by_short_id is
     'Finds tasks, runs, approvals, agents, services, sandboxes and documents by the last eight '
     'characters of their id.';

@@ -19,6 +19,14 @@ comment on function devart.remove_model_deployment is
     'Removes a deployment, unless it is its model''s only one. For admins.';
 comment on function devart.gateway_token is
     'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
+comment on function devart.find_model_calls is
+    'Returns the ids of visible model calls that match all non-null filters, newest first. owner '
+    'is the email address or id of a personal key''s user, and tag is NAME=VALUE.';
+comment on function devart.search_model_calls is
+    'Returns the calls among ids whose error, or readable request or response, contains text, '
+    'newest first. After max_ms it stops, and adds the last id it read with a null excerpt.';
+comment on function devart.gateway_key_owner is
+    'Returns the email address of a personal key''s owner, to that user and to admins.';
 comment on function devart.model_call_bodies is
     'Returns the stored request and response of a model call. Returns no row while the call runs, '
     'or if they were not stored or have expired.';

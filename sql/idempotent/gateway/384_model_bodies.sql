@@ -103,6 +103,38 @@ set search_path = pg_catalog, pg_temp as $$
     select string_agg(c.content, ',' order by c.depth desc) from chain c
 $$;
 
+-- The stored texts of a call for a search: its response, its messages from last to first, and the
+-- rest of its request. p_known has ids from calls that were read whole; those parts are left out.
+create or replace function devart_private.model_call_parts(p_call_id uuid, p_known uuid[])
+returns table (part_id uuid, content text) language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off as $$
+declare
+    v_day date;
+    v_owner_id uuid;
+    v_chains uuid[];
+    v_next uuid;
+begin
+    select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id),
+        array[b.messages, b.members], b.response
+    into v_day, v_owner_id, v_chains, content
+    from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id
+    where b.call_id = p_call_id;
+    if not found then
+        return;
+    end if;
+    return next;
+    foreach v_next in array v_chains loop
+        while v_next is not null and v_next <> all (p_known) loop
+            select m.digest, m.content, m.previous into part_id, content, v_next
+            from devart_private.model_messages m
+            where m.day = v_day and m.owner_id = v_owner_id and m.digest = v_next;
+            return next;
+        end loop;
+    end loop;
+end
+$$;
+
 -- The request and response of a model call, for a caller who may read prompts; of a replayed call,
 -- those of the original. The response is in the route's non-streamed format. known_messages: how
 -- many of the request's first messages an earlier call had already. No row while the call runs, if

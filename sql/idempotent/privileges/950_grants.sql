@@ -403,6 +403,10 @@ grant execute on function devart.test_model, devart.update_model_prices to authe
 grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
+grant execute on function
+    devart.find_model_calls, devart.gateway_key_owner, devart.search_model_calls,
+    devart.search_tasks
+to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
 grant execute on function devart.reads_shared_costs, devart.shared_services

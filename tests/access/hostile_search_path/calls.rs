@@ -510,6 +510,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
     ("authenticated", "select devart.find_tasks('task')"),
+    ("authenticated", "select devart.search_tasks('task', array(select devart.find_tasks())), devart.gateway_key_owner('{agent}')"),
+    ("authenticated", "select devart.search_model_calls('a', array(select devart.find_model_calls()))"),
     ("service_role", "select devart.backlog('{sql}')"),
     ("authenticated", "select devart.find_by_short_id('0123abcd'), devart.search_terms('退款')"),
     ("authenticated", "select devart.find_approvals('PENDING')"),

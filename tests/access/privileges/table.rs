@@ -1093,6 +1093,19 @@ pub const MAY: &[(&str, &str)] = &[
         "read: select from devart.model_call_bodies('{own}')",
         "-++++--+++-",
     ),
+    ("read: select from devart.find_model_calls()", "-++++--+++-"),
+    (
+        "read: select from devart.search_model_calls('a', array['{own}'::uuid], max_ms => 0)",
+        "-++++--+++-",
+    ),
+    (
+        "read: select from devart.search_tasks('own', array['{own}'::uuid])",
+        "-++++--+++-",
+    ),
+    (
+        "read: select from devart.gateway_key_owner('{own}'), devart.model_calls",
+        "-++++--+++-",
+    ),
     ("read: select from devart.model_deployments", "-+++----++-"),
     ("read: select from devart.deployment_status", "-+++----++-"),
     (

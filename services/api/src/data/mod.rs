@@ -55,6 +55,7 @@ pub mod task_logs;
 pub mod task_tokens;
 pub mod tasks;
 pub mod telegram;
+pub mod text_search;
 pub mod tool_calls;
 pub mod tools;
 pub mod webhook_endpoints;

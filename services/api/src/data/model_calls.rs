@@ -4,6 +4,7 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Page, page};
+use super::text_search::Searched;
 use crate::model::model_call::{ModelCall, ModelCallDetail, ModelCallFilter};
 
 macro_rules! call_columns {
@@ -14,6 +15,7 @@ macro_rules! call_columns {
          replay_of, usage, reasoning_tokens, cost_usd, estimated, partly_priced, output_cap,
          cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
          (select k.name from devart.gateway_keys k where k.id = c.key_id) as key,
+         devart.gateway_key_owner(key_id) as owner,
          nullif(tags - 'devart:customer', '{}') as tags, customer,
          deployment_id, provider, request_changes, number"
     };
@@ -42,45 +44,61 @@ pub async fn list(
     filter: &ModelCallFilter,
     limit: Limit,
 ) -> sqlx::Result<Page<ModelCall>> {
-    let mut query = QueryBuilder::<Postgres>::new(concat!(
-        "select ",
-        call_columns!(),
-        " from devart.model_calls c "
-    ));
-    match filter.task_id {
-        Some(task_id) => query
-            .push("left join devart.call_numbers(")
-            .push_bind(task_id)
-            .push(") n on n.call_id = c.id"),
-        None => query.push("cross join (select null::int as number) n"),
-    };
-    // A fork's inherited calls appear when it replays them.
-    query.push(" where attempt is distinct from 0");
-    for (condition, id) in [
-        (" and task_id = ", filter.task_id),
-        (" and agent_id = ", filter.agent_id),
-        (" and key_id = ", filter.key_id),
-        (" and service_id = ", filter.service_id),
-    ] {
-        if let Some(id) = id {
-            query.push(condition).push_bind(id);
-        }
+    let mut query = filter.rows();
+    query.push(" and id = any (");
+    filter.push_ids(&mut query, filter.cursor, limit.rows() as i32);
+    query.push(")");
+    page(db, query, None, limit).await
+}
+
+impl Searched for ModelCallFilter {
+    const SEARCH: &'static str = "devart.search_model_calls";
+
+    fn rows(&self) -> QueryBuilder<Postgres> {
+        let mut query = QueryBuilder::<Postgres>::new(concat!(
+            "select ",
+            call_columns!(),
+            " from devart.model_calls c "
+        ));
+        match self.task_id {
+            Some(task_id) => query
+                .push("left join devart.call_numbers(")
+                .push_bind(task_id)
+                .push(") n on n.call_id = c.id"),
+            None => query.push("cross join (select null::int as number) n"),
+        };
+        query.push(" where true");
+        query
     }
-    for (condition, at) in [
-        (" and created_at >= ", filter.since),
-        (" and created_at < ", filter.until),
-    ] {
-        if let Some(at) = at {
-            query.push(condition).push_bind(at);
-        }
+
+    fn push_ids(&self, query: &mut QueryBuilder<Postgres>, before: Option<Uuid>, rows: i32) {
+        query
+            .push("array(select devart.find_model_calls(task_id => ")
+            .push_bind(self.task_id)
+            .push(", agent_id => ")
+            .push_bind(self.agent_id)
+            .push(", key_id => ")
+            .push_bind(self.key_id)
+            .push(", owner => ")
+            .push_bind(self.owner.clone())
+            .push(", service_id => ")
+            .push_bind(self.service_id)
+            .push(", customer => ")
+            .push_bind(self.customer.clone())
+            .push(", tag => ")
+            .push_bind(self.tag.clone())
+            .push(", since => ")
+            .push_bind(self.since)
+            .push(", until => ")
+            .push_bind(self.until)
+            .push(", outcome => ")
+            .push_bind(self.outcome)
+            .push("::text::devart.model_call_outcome, before => ")
+            .push_bind(before)
+            .push(", max_rows => ")
+            .push_bind(rows)
+            .push("))");
     }
-    if let Some(customer) = &filter.customer {
-        query.push(" and customer = ").push_bind(customer);
-    }
-    if let Some(outcome) = filter.outcome {
-        query.push(" and outcome::text = ").push_bind(outcome);
-    }
-    page(db, query, filter.cursor, limit).await
 }
 
 /// A call with its request and response, if the caller may see it.

@@ -3,6 +3,7 @@
 //! A page is bounded in rows and in bytes, and each row is written out as it comes: what a list
 //! keeps in memory does not depend on what is in the rows.
 
+use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
 use futures::TryStreamExt;
@@ -11,6 +12,7 @@ use serde_json::value::RawValue;
 use sqlx::postgres::PgRow;
 use sqlx::{Encode, FromRow, PgConnection, Postgres, QueryBuilder, Type};
 use utoipa::ToSchema;
+use uuid::Uuid;
 
 use crate::error::{ApiError, ApiResult};
 
@@ -27,6 +29,8 @@ pub struct Page<T> {
     pub items: Vec<Box<RawValue>>,
     /// Pass it as `cursor` for the next page; null on the last one.
     pub next_cursor: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub search: Option<SearchReport>,
     #[serde(skip)]
     #[schema(ignore)]
     rows: PhantomData<T>,
@@ -46,6 +50,17 @@ impl<T> Page<T> {
             )),
         }
     }
+}
+
+/// Only in the response to a search with `text`.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub struct SearchReport {
+    /// The scan reached its limit before the end of the list. Continue with `next_cursor`, even if
+    /// this page is empty.
+    pub stopped_early: bool,
+    /// The text around a match, by the item's id.
+    #[schema(value_type = std::collections::BTreeMap<String, String>)]
+    pub excerpts: BTreeMap<Uuid, String>,
 }
 
 /// How much a page may have.
@@ -221,6 +236,7 @@ impl<T: Listed + Serialize> Filling<T> {
         Page {
             items: self.items,
             next_cursor: last.map(|place| place.to_string()),
+            search: None,
             rows: PhantomData,
         }
     }

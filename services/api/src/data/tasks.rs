@@ -6,6 +6,7 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::page::{Limit, Listed, Order, Page, page};
+use super::text_search::Searched;
 use crate::model::history::{Charge, TaskEvent};
 use crate::model::task::{
     NewTask, OutsideAct, Task, TaskChanges, TaskFilter, TaskPriority, TaskStatus, Trust,
@@ -160,48 +161,56 @@ pub async fn list(
     is_bounded: bool,
     limit: Limit,
 ) -> sqlx::Result<Page<Task>> {
-    let query = match is_bounded || filter.asks_for_some() {
-        true => matching(filter, limit),
-        false => QueryBuilder::new(ALL),
-    };
+    let mut query = filter.rows();
+    if is_bounded || filter.asks_for_some() {
+        query.push(" and id = any (");
+        filter.push_ids(&mut query, filter.cursor, limit.rows() as i32);
+        query.push(")");
+    }
     page(db, query, filter.cursor, limit).await
 }
 
-/// A policy keeps filters from their indexes, so a function finds the ids
-/// (sql/idempotent/tasks/240_task_lists.sql).
-fn matching(filter: &TaskFilter, limit: Limit) -> QueryBuilder<Postgres> {
-    let mut query = QueryBuilder::new(ALL);
-    query
-        .push(" and id = any (array(select f.id from devart.find_tasks(q => ")
-        .push_bind(filter.words().map(str::to_owned))
-        .push(", status => ")
-        .push_bind(filter.status.map(TaskStatus::as_str))
-        .push("::text::devart.task_status, priority => ")
-        .push_bind(filter.priority.map(TaskPriority::as_str))
-        .push("::text::devart.task_priority, agent_id => ")
-        .push_bind(filter.agent_id)
-        .push(", workflow_run_id => ")
-        .push_bind(filter.workflow_run_id)
-        .push(", flagged => ")
-        .push_bind(filter.flagged)
-        .push(", trust => ")
-        .push_bind(filter.trust.map(Trust::as_str))
-        .push("::text::devart.task_trust, since => ")
-        .push_bind(filter.since)
-        .push(", until => ")
-        .push_bind(filter.until)
-        .push(", event => ")
-        .push_bind(filter.event.clone())
-        .push(", customer => ")
-        .push_bind(filter.customer.clone())
-        .push(", conversation => ")
-        .push_bind(filter.conversation.clone())
-        .push(", before => ")
-        .push_bind(filter.cursor)
-        .push(", max_rows => ")
-        .push_bind(limit.rows() as i32)
-        .push(") as f (id)))");
-    query
+impl Searched for TaskFilter {
+    const SEARCH: &'static str = "devart.search_tasks";
+
+    fn rows(&self) -> QueryBuilder<Postgres> {
+        QueryBuilder::new(ALL)
+    }
+
+    /// A policy keeps filters from their indexes, so a function finds the ids
+    /// (sql/idempotent/tasks/240_task_lists.sql).
+    fn push_ids(&self, query: &mut QueryBuilder<Postgres>, before: Option<Uuid>, rows: i32) {
+        query
+            .push("array(select f.id from devart.find_tasks(q => ")
+            .push_bind(self.words().map(str::to_owned))
+            .push(", status => ")
+            .push_bind(self.status.map(TaskStatus::as_str))
+            .push("::text::devart.task_status, priority => ")
+            .push_bind(self.priority.map(TaskPriority::as_str))
+            .push("::text::devart.task_priority, agent_id => ")
+            .push_bind(self.agent_id)
+            .push(", workflow_run_id => ")
+            .push_bind(self.workflow_run_id)
+            .push(", flagged => ")
+            .push_bind(self.flagged)
+            .push(", trust => ")
+            .push_bind(self.trust.map(Trust::as_str))
+            .push("::text::devart.task_trust, since => ")
+            .push_bind(self.since)
+            .push(", until => ")
+            .push_bind(self.until)
+            .push(", event => ")
+            .push_bind(self.event.clone())
+            .push(", customer => ")
+            .push_bind(self.customer.clone())
+            .push(", conversation => ")
+            .push_bind(self.conversation.clone())
+            .push(", before => ")
+            .push_bind(before)
+            .push(", max_rows => ")
+            .push_bind(rows)
+            .push(") as f (id))");
+    }
 }
 
 /// A task's children that the caller may see, newest first.

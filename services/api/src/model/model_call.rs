@@ -46,6 +46,8 @@ pub struct ModelCall {
     pub key: Option<String>,
     /// The owner of a personal key.
     pub user_id: Option<Uuid>,
+    /// That user's email address, if you may see the key.
+    pub owner: Option<String>,
     /// From the header `x-devart-tags`.
     #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
     pub tags: Option<Value>,
@@ -115,6 +117,13 @@ pub struct ModelCallDetail {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ModelCallFilter {
+    /// A word or phrase in the error, or in a request or response that you may read. The search
+    /// can stop early: see `search` in the response.
+    pub text: Option<String>,
+    /// The email address or id of the user whose personal key made the call.
+    pub owner: Option<String>,
+    /// A tag, as `NAME=VALUE`.
+    pub tag: Option<String>,
     pub task_id: Option<Uuid>,
     pub agent_id: Option<Uuid>,
     pub customer: Option<String>,

@@ -224,6 +224,9 @@ pub struct TaskFilter {
     pub trust: Option<Trust>,
     /// Words in the title.
     pub q: Option<String>,
+    /// A word or phrase in the title, description, payload, result or last error. The search can
+    /// stop early: see `search` in the response.
+    pub text: Option<String>,
     /// Start of a time range, inclusive. See `event`.
     pub since: Option<Timestamp>,
     /// End of a time range, exclusive.

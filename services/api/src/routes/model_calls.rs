@@ -1,12 +1,14 @@
 //! The record of calls through the gateway.
 
 use axum::Json;
+use axum::extract::State;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
+use crate::data::text_search::search;
 use crate::error::{ApiError, ApiResult};
 use crate::http::url::{Id, UrlQuery};
 use crate::model::model_call::{ModelCall, ModelCallDetail, ModelCallFilter};
@@ -27,12 +29,19 @@ pub fn router() -> OpenApiRouter<AppState> {
     responses((status = 200, body = Page<ModelCall>), Problems),
 )]
 async fn list(
+    State(state): State<AppState>,
     session: Session,
     UrlQuery(mut filter): UrlQuery<ModelCallFilter>,
 ) -> ApiResult<Json<Page<ModelCall>>> {
     let limit = Limit::new(filter.limit)?;
     if let Some(model) = &filter.service {
         filter.service_id = Some(model.id_for("service_id", &session).await?);
+    }
+    if let Some(text) = &filter.text {
+        let (_turn, mut db) = session.begin_search(&state).await?;
+        let timeout = state.pools.search_timeout;
+        let page = search(&mut db, &filter, text, filter.cursor, limit, timeout).await?;
+        return Ok(Json(page));
     }
     let page = data::model_calls::list(&mut *session.begin().await?, &filter, limit).await?;
     Ok(Json(page))

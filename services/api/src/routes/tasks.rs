@@ -12,6 +12,7 @@ use utoipa_axum::routes;
 use crate::auth::Session;
 use crate::data;
 use crate::data::page::{Limit, Page};
+use crate::data::text_search::search;
 use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
 use crate::http::reply::Reply;
@@ -70,6 +71,12 @@ async fn list(
     UrlQuery(filter): UrlQuery<TaskFilter>,
 ) -> ApiResult<Json<Page<Task>>> {
     let limit = Limit::new(filter.limit)?;
+    if let Some(text) = &filter.text {
+        let (_turn, mut db) = session.begin_search(&state).await?;
+        let timeout = state.pools.search_timeout;
+        let page = search(&mut db, &filter, text, filter.cursor, limit, timeout).await?;
+        return Ok(Json(page));
+    }
     let is_agent = matches!(
         session.identity,
         Identity::Agent { .. } | Identity::AgentOnTask { .. }

@@ -19,6 +19,7 @@ pub mod people;
 pub mod postgres_tools;
 pub mod project;
 pub mod remote;
+pub mod search;
 pub mod session;
 pub mod table;
 pub mod target;

@@ -19,7 +19,7 @@ use crate::people;
 use crate::session::Session;
 
 /// The largest page that the API returns.
-const PAGE: usize = 200;
+pub const PAGE: usize = 200;
 const MINTED_VALIDITY: Duration = Duration::from_secs(3600);
 /// How often a command that follows progress tries to reach the API before it fails.
 const POLL_ATTEMPTS: u32 = 30;

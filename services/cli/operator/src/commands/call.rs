@@ -1,12 +1,13 @@
 //! `devart call`: the record of model calls.
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use serde_json::json;
 use uuid::Uuid;
 
 use crate::ids::GivenId;
 use crate::remote::Remote;
+use crate::search::TextSearch;
 use crate::table::{Column, Format, plain, print_json};
 
 /// How many of the latest calls are searched for a short id.
@@ -43,6 +44,7 @@ const FIELDS: &[Column] = &[
     ("route", "route"),
     ("agent", "agent"),
     ("key", "key"),
+    ("user", "owner"),
     ("customer", "customer"),
     ("tags", "tags"),
     ("task", "task_id"),
@@ -65,7 +67,7 @@ const FIELDS: &[Column] = &[
 #[derive(Debug, Subcommand)]
 pub enum Call {
     /// List model calls, newest first
-    List(List),
+    List(Box<List>),
     /// Show a call with its request and response
     Show {
         /// The call's id; a short id finds one of the latest 2,000 calls
@@ -84,6 +86,15 @@ pub struct List {
     /// Only the calls of this agent
     #[arg(long, value_parser = GivenId::or_name)]
     agent: Option<GivenId>,
+    /// Only the calls with this user's personal keys
+    #[arg(long, value_name = "EMAIL")]
+    user: Option<String>,
+    /// Only the calls with this gateway key, by name, prefix or id
+    #[arg(long)]
+    key: Option<String>,
+    /// Only the calls with this tag
+    #[arg(long, value_name = "NAME=VALUE")]
+    tag: Option<String>,
     /// Only the calls for this customer
     #[arg(long)]
     customer: Option<String>,
@@ -93,6 +104,8 @@ pub struct List {
     /// Only the calls with this outcome
     #[arg(long, value_parser = OUTCOMES)]
     outcome: Option<String>,
+    #[command(flatten)]
+    search: TextSearch,
     /// The number of calls to list
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
@@ -104,13 +117,20 @@ pub struct List {
 pub async fn run(command: Call) -> Result<()> {
     let remote = Remote::to_read().await?;
     match command {
-        Call::List(options) => list(&remote, options).await,
+        Call::List(options) => list(&remote, *options).await,
         Call::Show { id, format } => show(&remote, &id, format).await,
     }
 }
 
 async fn list(remote: &Remote, options: List) -> Result<()> {
+    let key_id = match &options.key {
+        Some(key) => Some(find_key(remote, key).await?),
+        None => None,
+    };
     let filter = json!({
+        "key_id": key_id,
+        "owner": options.user,
+        "tag": options.tag,
         "task_id": remote.resolve_option(options.task.as_ref(), "task").await?,
         "agent_id": remote.resolve_option(options.agent.as_ref(), "agent").await?,
         "service_id": options.model,
@@ -118,7 +138,10 @@ async fn list(remote: &Remote, options: List) -> Result<()> {
         "outcome": options.outcome,
         "limit": options.limit,
     });
-    let mut calls = remote.list("/api/model-calls", &filter).await?;
+    let mut calls = options
+        .search
+        .list(remote, "/api/model-calls", filter)
+        .await?;
     for call in &mut calls {
         if call["replayed"] == true && !options.format.json {
             call["outcome"] = "replayed".into();
@@ -128,8 +151,29 @@ async fn list(remote: &Remote, options: List) -> Result<()> {
     if options.task.is_some() {
         columns.insert(columns.len() - 1, ("CALL", "number"));
     }
+    if calls.iter().any(|call| call["owner"].is_string()) {
+        columns.insert(columns.len() - 1, ("USER", "owner"));
+    }
+    let columns = options.search.columns(&columns);
     options.format.list(calls, &columns, "No calls.");
     Ok(())
+}
+
+/// The id of a key, which may be revoked or another user's.
+async fn find_key(remote: &Remote, given: &str) -> Result<String> {
+    if Uuid::parse_str(given).is_ok() {
+        return Ok(given.to_owned());
+    }
+    // Of a whole key, only the prefix is used and repeated in errors.
+    let prefix = given.get(..16).filter(|it| it.starts_with("dvk_"));
+    let given = prefix.unwrap_or(given);
+    let mut keys = remote.list("/api/keys", &json!({"revoked": true})).await?;
+    keys.retain(|key| key["name"] == given || key["prefix"] == given);
+    match keys.as_slice() {
+        [key] => Ok(plain(&key["id"])),
+        [] => bail!("no key is named {given}; see `devart key list`"),
+        _ => bail!("several keys are named {given}; use a prefix from `devart key list`"),
+    }
 }
 
 async fn show(remote: &Remote, id: &GivenId, format: Format) -> Result<()> {

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 
 use crate::ids::GivenId;
 use crate::remote::{Remote, without_nulls};
+use crate::search::TextSearch;
 use crate::table::{self, Column, Format};
 use crate::{api, names};
 
@@ -59,7 +60,7 @@ pub enum Task {
     /// Create a task and print its id
     Create(Box<Create>),
     /// List tasks, newest first
-    List(List),
+    List(Box<List>),
     /// Show a task with its input and result
     Show {
         /// Task ID or its last 8 characters
@@ -183,6 +184,8 @@ pub struct List {
     /// Only tasks with these words in the title
     #[arg(long, value_name = "WORDS")]
     search: Option<String>,
+    #[command(flatten)]
+    text_search: TextSearch,
     /// Maximum number of tasks
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
@@ -283,8 +286,9 @@ async fn list(it: &List) -> Result<()> {
         "q": it.search,
         "limit": it.limit,
     });
-    let tasks = remote.list("/api/tasks", &filter).await?;
-    it.format.list(tasks, COLUMNS, "No tasks found.");
+    let tasks = it.text_search.list(&remote, "/api/tasks", filter).await?;
+    it.format
+        .list(tasks, &it.text_search.columns(COLUMNS), "No tasks found.");
     Ok(())
 }
 
