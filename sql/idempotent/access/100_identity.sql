@@ -85,11 +85,21 @@ drop function if exists devart_private.require_admin();
 create or replace function devart_private.refuse_writing(p_who text, p_area devart.area)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_role devart.app_role := (
+        select a.role from devart.service_accounts a where a.id = devart.my_account_id());
 begin
-    if devart.my_account_id() is null or p_area = 'people' then
+    if v_role is null then
         raise exception 'only % may do this', p_who using errcode = '42501';
+    elsif p_area = 'people' then
+        raise exception 'only users who are % may do this. A service account can change the '
+            'configuration with `devart config apply` and the scope config', p_who
+            using errcode = '42501';
     end if;
-    raise exception 'only % may do this, and their service accounts with the scope %', p_who, p_area
+    raise exception 'only % may do this, and their service accounts with the scope %', p_who,
+        concat(p_area, case when devart.get_my_role() is distinct from v_role then
+            '. The user who issued this key no longer has the role ' || v_role
+            || ': ask an admin to run `devart service-account adopt`' end)
         using errcode = '42501';
 end
 $$;

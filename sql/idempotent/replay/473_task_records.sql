@@ -82,8 +82,9 @@ declare
     v_task devart.tasks := devart_private.visible_task(p_task_id);
 begin
     if not devart.reads_prompts() then
-        perform devart_private.refuse_argument(
-            'prompt_role', 'Your role may not read prompts in this project.', '42501');
+        perform devart_private.refuse_argument('prompt_role', format(
+            'Your role may not read prompts in this project. That needs the role %s.',
+            (select p.prompt_role from devart.projects p where p.id = v_task.project_id)), '42501');
     end if;
     return v_task;
 end

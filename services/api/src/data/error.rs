@@ -7,6 +7,7 @@ use serde::Deserialize;
 use sqlx::error::DatabaseError;
 use sqlx::postgres::PgDatabaseError;
 
+use super::forbidden;
 use crate::error::ApiError;
 use crate::model::hold::DispatchOutcome;
 
@@ -35,11 +36,24 @@ impl From<sqlx::Error> for ApiError {
 
 fn from_database(error: &dyn DatabaseError) -> ApiError {
     let code = error.code().unwrap_or_default();
-    report(&code, error.message(), &Subject::of(error))
+    let subject = Subject::of(error);
+    if code == "42501"
+        && subject.argument.is_none()
+        && let Some(reason) = error
+            .try_downcast_ref::<PgDatabaseError>()
+            .and_then(forbidden::reason)
+    {
+        tracing::debug!(sqlstate = %code, %error, "the database refused with {code}: {error}");
+        return ApiError::forbidden(reason);
+    }
+    report(&code, error.message(), &subject)
 }
 
 /// The same for an error that a function caught and returned.
 pub(super) fn from_caught(code: &str, message: &str, detail: &str) -> ApiError {
+    if code == "42501" && !message.starts_with("permission denied") {
+        return ApiError::forbidden(message);
+    }
     report(code, message, &Subject::new(None, Some(detail)))
 }
 
@@ -65,18 +79,12 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
     let own = subject.argument.is_some().then_some(message);
     match code {
         "P0002" => ApiError::not_found(own.unwrap_or("not found, or not visible to you")),
-        "42501" if subject.argument.as_deref() == Some("project") => {
-            ApiError::forbidden(message).with_field("project")
-        }
-        "42501"
-            if matches!(
-                subject.argument.as_deref(),
-                Some("scope" | "all_projects" | "key_id" | "application" | "prompt_role")
-            ) =>
-        {
-            ApiError::forbidden(message)
-        }
-        "42501" => ApiError::forbidden("you do not have permission to do this"),
+        "42501" => match subject.argument.as_deref() {
+            Some(field) if field == "project" || field.starts_with("config.") => {
+                ApiError::forbidden(message).with_field(field)
+            }
+            _ => ApiError::forbidden(own.unwrap_or(forbidden::WRONG_CREDENTIAL)),
+        },
         // Without our own words it is a lock that could not be had at once.
         "55P03" => own.map_or_else(ApiError::unavailable, |message| {
             ApiError::new(StatusCode::CONFLICT, "lease_lost", message)

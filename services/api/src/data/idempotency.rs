@@ -71,7 +71,7 @@ pub async fn begin(
 pub async fn require_may_ask(db: &mut PgConnection, caller: &Caller) -> ApiResult<()> {
     db::assume(db, caller).await?;
     let may_ask: bool = sqlx::query_scalar(MAY_ASK).fetch_one(db).await?;
-    let refused = || ApiError::forbidden("you do not have permission to do this");
+    let refused = || ApiError::forbidden("the key is revoked, or the agent is deactivated");
     may_ask.then_some(()).ok_or_else(refused)
 }
 

@@ -18,6 +18,7 @@ pub mod deployments;
 pub mod erasures;
 mod error;
 pub mod files;
+mod forbidden;
 pub mod gateway;
 pub mod gateway_keys;
 pub mod github;
