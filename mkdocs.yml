@@ -39,6 +39,7 @@ nav:
       - guides/rate-limits.md
       - guides/costs.md
       - guides/projects.md
+      - guides/config.md
       - guides/approvals.md
       - guides/workflows.md
       - guides/knowledge.md

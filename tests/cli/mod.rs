@@ -2,6 +2,7 @@
 
 mod backup;
 mod commands;
+mod config;
 mod help;
 mod ids;
 mod init;

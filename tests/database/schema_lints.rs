@@ -214,6 +214,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.audit_entries devart.invite_user devart.outbox_rows devart.purge_outbox
          devart.billing_users devart.create_project devart.list_project_members
          devart.set_billing_user devart.set_project_member devart.update_project
+         devart.adopt_service_account devart.service_account_problem devart.delete_project
+         devart.apply_config devart.config_schema devart.export_config
          devart.group_roles devart.set_group_role devart.set_user_suspended devart.suspended_users
          devart.remove_user devart.replay_outbox devart.set_user_role devart.users",
         "refuses who may not manage people or what goes outside; nobody may read or write either",

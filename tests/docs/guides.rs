@@ -126,6 +126,13 @@ async fn projects() -> Result<()> {
 }
 
 #[tokio::test]
+async fn config() -> Result<()> {
+    let (printed, _) = follow_with_gateway(include_str!("../../docs/guides/config.md")).await?;
+    assert_printed(&printed, &["changes applied.", "No changes.", "dvs_"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn steps() -> Result<()> {
     let printed = follow(include_str!("../../docs/guides/steps.md")).await?;
     assert_eq!(printed.matches("writing the draft").count(), 1, "{printed}");

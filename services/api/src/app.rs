@@ -100,6 +100,7 @@ fn endpoints(issues_sessions: bool) -> OpenApiRouter<AppState> {
         .merge(routes::people::router())
         .merge(routes::erasures::router())
         .merge(routes::group_roles::router())
+        .merge(routes::configuration::router())
         .merge(routes::projects::router())
         .merge(routes::audit::router())
         .merge(routes::short_ids::router())

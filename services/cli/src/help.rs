@@ -88,6 +88,7 @@ const JOBS: &[(&str, &[&str])] = &[
     (
         "Administer the database",
         &[
+            "config apply devart.yaml",
             "settings set retention_days_tasks 30",
             "init --database-url postgres://postgres@localhost/devart",
             "migrate --database-url postgres://devart@localhost/devart",

@@ -14,10 +14,10 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, audit, backup, budget, call, costs, erase, github, group, key, knowledge,
-    limit, login, marketplace, migrate, model, outbox, project, restore, retention, sandbox,
-    schedule, service, service_account, settings, slack, stop, task, telegram, token, tool, user,
-    webhook, whoami, why, workflow,
+    agent, approval, audit, backup, budget, call, config, costs, erase, github, group, key,
+    knowledge, limit, login, marketplace, migrate, model, outbox, project, restore, retention,
+    sandbox, schedule, service, service_account, settings, slack, stop, task, telegram, token,
+    tool, user, webhook, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -130,6 +130,9 @@ enum Command {
     /// Import and search documents
     #[command(subcommand)]
     Knowledge(knowledge::Knowledge),
+    /// Export, compare and apply the configuration as a file
+    #[command(subcommand)]
+    Config(config::Config),
     /// Show or change runtime settings
     Settings {
         #[command(subcommand)]
@@ -237,6 +240,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Key(command) => key::run(command).await,
         Command::Erase(command) => erase::run(command).await,
         Command::Retention(command) => retention::run(command).await,
+        Command::Config(command) => config::run(command).await,
         Command::Group(command) => group::run(command).await,
         Command::User(command) => user::run(command).await,
         Command::Call(command) => call::run(command).await,

@@ -42,6 +42,7 @@ fn precedes_projects(command: &Command) -> bool {
     matches!(
         command,
         Command::Project(_)
+            | Command::Config(_)
             | Command::Login(_)
             | Command::Logout
             | Command::Init(_)
@@ -61,7 +62,7 @@ fn changes_installation(command: &Command) -> bool {
         Command::Model(it) => matches!(it, Model::Add(_) | Model::Remove { .. }),
         Command::Outbox(it) => !matches!(it, Outbox::List(_)),
         Command::Settings { command, .. } => !matches!(command, None | Some(Settings::Get(_))),
-        Command::Token { .. } | Command::Restore(_) => true,
+        Command::Config(_) | Command::Token { .. } | Command::Restore(_) => true,
         _ => false,
     }
 }

@@ -19,7 +19,7 @@ begin
     perform devart_private.require_supervisor('people');
     -- The enum begins with who may do the most.
     if devart_private.is_api_caller() and devart.get_my_role() > p_role then
-        raise exception 'you cannot manage a service account whose role is higher than yours'
+        raise exception 'only %s may manage a service account with that role', p_role
             using errcode = '42501';
     end if;
 end
@@ -105,6 +105,22 @@ begin
 end
 $$;
 
+-- Why an account or one of its keys does not work, or null.
+create or replace function devart.service_account_problem(account_id uuid)
+returns text language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when count(k.key_id) = 0 then 'broken: no active key; run `devart service-account rotate`'
+        when bool_or(k.issued_by is not null
+            and (devart_private.role_in(a.project_id, k.issued_by) <= a.role) is not true)
+            then 'broken: a key''s issuer lost the role; run `devart service-account adopt`' end
+    from devart.service_accounts a
+    left join devart_private.service_account_keys k
+        on k.account_id = a.id and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+    where a.id = service_account_problem.account_id and devart_private.sees_project(a.project_id)
+    group by a.id
+$$;
+
 -- Makes an account for a script, with a role that is not above the caller's. scopes: what it may
 -- change as far as its role may; a viewer changes nothing. Returns its row and its first key, which
 -- is shown this once. For people who supervise.
@@ -133,6 +149,10 @@ begin
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
             'scopes', 'must be empty for a viewer, which is a read-only role');
+    elsif 'config' = any (v_scopes) and (create_service_account.role <> 'admin'
+          or devart.current_project() <> devart.default_project()) then
+        perform devart_private.refuse_argument(
+            'scopes', 'The scope config needs the role admin in the project "default".');
     end if;
     perform devart_private.check_length('name', create_service_account.name, 200);
     insert into devart.service_accounts as a (name, role, scopes, created_by)
@@ -155,6 +175,24 @@ begin
     perform devart_private.account_to_manage(rotate_service_key.account_id);
     return devart_private.issue_service_key(
         rotate_service_key.account_id, rotate_service_key.expires_at);
+end
+$$;
+
+-- Makes the caller the issuer of the account's active keys. Errors: P0002, 42501.
+create or replace function devart.adopt_service_account(account_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_own_account();
+    perform devart_private.require_admin();
+    perform devart_private.account_to_manage(adopt_service_account.account_id);
+    update devart_private.service_account_keys k set issued_by = devart.my_user_id()
+    where k.account_id = adopt_service_account.account_id and k.revoked_at is null
+      and coalesce(k.expires_at > now(), true);
+    insert into devart_private.people_behind_scripts (account_id, user_id)
+    select adopt_service_account.account_id, u.id from devart.my_user_id() u (id)
+    where u.id is not null
+    on conflict do nothing;
 end
 $$;
 
@@ -204,9 +242,13 @@ begin
         select 'service:' || b.account_id
         from devart_private.people_behind_scripts b where b.user_id = v_person);
     return query
-    select false, a.name, k.key_id
+    -- A key that another admin has adopted keeps working, as an agent's does.
+    select k.issued_by is distinct from v_person, a.name, k.key_id
     from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
-    where k.issued_by = v_person
+    where (k.issued_by = v_person or exists (
+            select from devart.audit_log l
+            where l.table_name = 'service_account_keys' and l.row_id = k.key_id
+              and l.before ->> 'issued_by' = v_person::text))
       and k.revoked_at is null and coalesce(k.expires_at > now(), true)
     union all
     select true, a.name, k.key_id

@@ -23,6 +23,16 @@ comment on function devart.remove_user is
 comment on function devart.create_service_account is
     'Creates a service account with scopes and a role no higher than the caller''s. Returns its '
     'first key, which is shown only once.';
+comment on function devart.adopt_service_account is
+    'Makes the calling admin the issuer of a service account''s active keys.';
+comment on function devart.service_account_problem is
+    'Returns why a service account or one of its keys does not work, or null.';
+comment on function devart.export_config is
+    'Returns the installation''s configuration, without defaults and secrets.';
+comment on function devart.apply_config is
+    'Applies a configuration completely or not at all. Returns the changes and warnings.';
+comment on function devart.config_schema is
+    'Returns the JSON Schema of a configuration.';
 comment on function devart.rotate_service_key is
     'Issues another key for a service account. The older key works until it is revoked; at most '
     'two can be live.';

@@ -14,8 +14,10 @@ comment on function devart.reads_all_costs is
 comment on function devart.reads_prompts is
     'Returns whether the caller''s role may read prompts and tool results in the current project.';
 comment on function devart.create_project is 'Creates a project. For admins of the installation.';
+comment on function devart.delete_project is
+    'Deletes an empty project with its memberships and configuration.';
 comment on function devart.update_project is
-    'Changes a project''s prompt_role, for its admins, or archived, for admins of the '
+    'Changes a project''s prompt_role, for its admins, or name and archived, for admins of the '
     'installation.';
 comment on function devart.my_projects is 'Lists the caller''s projects, with the role in each.';
 comment on function devart.set_project_member is

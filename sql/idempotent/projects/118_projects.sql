@@ -9,7 +9,9 @@ declare
     v_project_id uuid := (select p.id from devart.projects p where p.name = p_name);
     v_role devart.app_role := 'admin';
 begin
-    if devart_private.is_api_caller() then
+    if devart.my_account_id() is not null then
+        perform devart_private.refuse_writing(p_role || 's of the project', 'people');
+    elsif devart_private.is_api_caller() then
         perform devart_private.require_same_by_now(
             'select devart_private.role_in($1, $2)::text', v_project_id, v_user_id);
         v_role := devart_private.role_in(v_project_id, v_user_id);
@@ -57,6 +59,41 @@ begin
 end
 $$;
 
+-- Errors: 22023.
+create or replace function devart_private.check_project_name(p_name text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not coalesce(p_name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
+        perform devart_private.refuse_argument(
+            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
+    end if;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 it is "default".
+create or replace function devart_private.rename_project(p_id uuid, p_name text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_installation_admin();
+    perform devart_private.check_project_name(p_name);
+    if p_id = devart.default_project() then
+        perform devart_private.refuse_argument(
+            'name', 'The project "default" cannot be renamed.', '55000');
+    end if;
+    -- RabbitMQ's queues have the name in theirs, and must not pass to a later project.
+    insert into devart_private.retired_lanes (routing_key)
+    select devart_private.lane_key(p_id, l.required_capabilities) from devart_private.lanes l
+    where l.project_id = p_id and devart_private.task_messages_wanted()
+    on conflict do nothing;
+    update devart.projects p set name = p_name where p.id = p_id;
+exception when unique_violation then
+    perform devart_private.refuse_argument(
+        'name', format('A project named "%s" already exists.', p_name), '23505');
+end
+$$;
+
 -- Errors: 22023, 23505 the name is taken, 42501, 55000 a table stayed in use.
 create or replace function devart.create_project(name text)
 returns devart.projects language plpgsql security definer
@@ -65,10 +102,7 @@ declare
     v_project devart.projects;
 begin
     perform devart_private.require_installation_admin();
-    if not coalesce(create_project.name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
-        perform devart_private.refuse_argument(
-            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
-    end if;
+    perform devart_private.check_project_name(create_project.name);
     insert into devart.projects as p (name) values (create_project.name)
     on conflict do nothing
     returning p.* into v_project;
@@ -81,7 +115,8 @@ begin
 end
 $$;
 
--- changes: prompt_role, archived. Errors: 22023, 42501, 55000 "default" cannot be archived.
+-- changes: name, prompt_role, archived.
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 "default" cannot be archived or renamed.
 create or replace function devart.update_project(name text, changes jsonb)
 returns devart.projects language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -89,7 +124,7 @@ declare
     v_project_id uuid := devart_private.project_to_manage(update_project.name, 'admin');
     v_project devart.projects;
 begin
-    perform devart_private.check_changes(changes, '{prompt_role,archived}');
+    perform devart_private.check_changes(changes, '{name,prompt_role,archived}');
     if changes -> 'prompt_role' not in ('"viewer"', '"supervisor"', '"admin"') then
         perform devart_private.refuse_argument(
             'prompt_role', 'must be viewer, supervisor or admin');
@@ -102,6 +137,9 @@ begin
             perform devart_private.refuse_argument(
                 'name', 'The project "default" cannot be archived.', '55000');
         end if;
+    end if;
+    if changes -> 'name' <> to_jsonb(update_project.name) then
+        perform devart_private.rename_project(v_project_id, changes ->> 'name');
     end if;
     update devart.projects p
     set prompt_role = coalesce((changes ->> 'prompt_role')::devart.app_role, p.prompt_role),

@@ -145,7 +145,11 @@ begin
             'url', 'A project can have at most 50 webhook endpoints. Delete one first.', '55000');
     end if;
     return devart_private.webhook_json(v_endpoint)
-        || jsonb_build_object('secret', 'whsec_' || encode(v_endpoint.secret, 'base64'));
+        || jsonb_build_object('secret', 'whsec_' || encode(v_endpoint.secret, 'base64'),
+            'duplicate_of', (
+                select e.id from devart_private.webhook_endpoints e
+                where e.project_id = v_project_id and e.url = url and e.id <> v_endpoint.id
+                order by e.id limit 1));
 end
 $$;
 

@@ -93,6 +93,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.revoke_service_key(a.id, k ->> 'key_id')
         from devart.service_accounts a, devart.rotate_service_key(a.id) k"),
     ("authenticated", "select devart.service_account_keys(a.id) from devart.service_accounts a"),
+    ("authenticated", "select devart.adopt_service_account(a.id), devart.service_account_problem(a.id) from devart.service_accounts a"),
     ("authenticated", "select devart.delete_service_account(a.id) from devart.service_accounts a"),
     ("authenticator", "select devart_private.authenticate_service_key('none', '\\x00')"),
     // tasks
@@ -148,6 +149,11 @@ pub const CALLS: &[(&str, &str)] = &[
         from devart.users() u where u.email = 'guest@example.org'"),
     // projects
     ("authenticated", "select devart.create_project('team'), devart.update_project('team', '{}')"),
+    ("service_role", "insert into devart.service_registry (name, project_id)
+        select 'theirs', p.id from devart.create_project('busy') p"),
+    ("authenticated", "select devart.delete_project(p.name) from devart.create_project('empty') p"),
+    ("authenticated", "select devart.config_schema(), devart.apply_config(devart.export_config()
+        operator(pg_catalog.||) '{\"budget\": {\"usd\": 5}}'::pg_catalog.jsonb, false, true)"),
     ("authenticated", "select devart.set_project_member('team', 'member@example.org', 'viewer')"),
     ("service_role", "select devart_private.put_user('member@example.org', null, 'viewer')"),
     ("authenticated", "select devart.set_billing_user('member@example.org', true)"),

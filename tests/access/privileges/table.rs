@@ -978,6 +978,24 @@ pub const MAY: &[(&str, &str)] = &[
     ("select from devart.project_members", "-----------"),
     ("select devart.create_project('new')", "---+-------"),
     (
+        "select devart.delete_project(name) from devart.create_project('empty')",
+        "---+-------",
+    ),
+    ("select devart.export_config()", "---+-------"),
+    ("select devart.config_schema()", "-+++----++-"),
+    (
+        "select devart.apply_config(jsonb_build_object('version', 1))",
+        "---+-------",
+    ),
+    (
+        "select devart.adopt_service_account('{account}')",
+        "---+-------",
+    ),
+    (
+        "select devart.service_account_problem('{account}')",
+        "-+++----++-",
+    ),
+    (
         "select devart.update_project('default', '{}')",
         "---+-------",
     ),

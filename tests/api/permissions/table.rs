@@ -316,6 +316,21 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"prompt_role": "viewer"}"#,
         "---+-------",
     ),
+    ("DELETE", "/api/projects/{empty_project}", "", "---+-------"),
+    ("GET", "/api/config", "", "---+-------"),
+    ("GET", "/api/config/schema", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/config",
+        r#"{"config": {"version": 1}}"#,
+        "---+-------",
+    ),
+    (
+        "POST",
+        "/api/service-accounts/{account}/adopt",
+        "",
+        "---+-------",
+    ),
     ("GET", "/api/projects/default/members", "", "---+-------"),
     (
         "PUT",

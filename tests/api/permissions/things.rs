@@ -109,6 +109,7 @@ const A_RUNNER: &str = "
 
 /// What one statement makes, which is given `{own}`.
 const SINGLE: &[(&str, &str)] = &[
+("{empty_project}", "select name from devart.create_project('e' || $1::uuid::text)"),
     (
         "{approved}",
         "with approved as (

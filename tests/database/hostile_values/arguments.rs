@@ -102,6 +102,9 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("call_id", "<model call.id>"),
     // projects
     ("create_project.name", "'p' || gen_random_uuid()"),
+("delete_project.name", "(devart.create_project('p' || gen_random_uuid())).name"),
+("apply_config.config", r#"'{"version": 1}'"#),
+("apply_config.prune", "false"),
     ("update_project.name", "'default'"),
     ("update_project.changes", "'{}'"),
     ("set_project_member.email", "'member@example.org'"),

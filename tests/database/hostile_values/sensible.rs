@@ -134,6 +134,8 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         "name" => json!(format!("named {}", Uuid::now_v7())),
         "templates" => json!([{"key": "a", "title_template": "A"}]),
         "scope" if path == "/api/budgets" => json!("task"),
+        "config" => json!({"version": 1}),
+        "prune" => json!(false),
         "shared" => json!(true),
         "projects" => json!(["default"]),
         "month" => json!("2027-01"),

@@ -12,6 +12,7 @@ pub mod broker;
 pub mod budgets;
 pub mod claims;
 pub mod completions;
+pub mod configuration;
 pub mod conversations;
 pub mod cost_report;
 pub mod deployments;

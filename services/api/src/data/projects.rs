@@ -69,7 +69,12 @@ pub async fn update(
         .bind(Json(changes))
         .execute(&mut *db)
         .await?;
-    get(db, name).await
+    get(db, changes.name.as_deref().unwrap_or(name)).await
+}
+
+pub async fn delete(db: &mut PgConnection, name: &str) -> sqlx::Result<()> {
+    let delete = sqlx::query("select devart.delete_project($1)");
+    delete.bind(name).execute(db).await.map(drop)
 }
 
 pub async fn members(db: &mut PgConnection, name: &str) -> sqlx::Result<Vec<ProjectMember>> {

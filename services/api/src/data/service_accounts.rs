@@ -13,7 +13,8 @@ use crate::model::service_account::{
 
 const LIST: &str = "
     select id, name, role::text as role, scopes::text[] as scopes,
-           devart.service_account_keys(id) as keys, created_by, created_at
+           devart.service_account_keys(id) as keys, created_by, created_at,
+           devart.service_account_problem(id) as problem
     from devart.service_accounts
     where true";
 
@@ -85,4 +86,10 @@ pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
         .execute(db)
         .await?;
     Ok(())
+}
+
+/// Makes the caller the issuer of the account's active keys.
+pub async fn adopt(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
+    let adopt = sqlx::query("select devart.adopt_service_account($1)");
+    adopt.bind(id).execute(db).await.map(drop)
 }

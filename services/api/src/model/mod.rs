@@ -13,6 +13,7 @@ pub mod broker;
 pub mod budget;
 pub mod claim;
 pub mod completion;
+pub mod configuration;
 pub mod conversation;
 pub mod cost_report;
 pub mod delivery;

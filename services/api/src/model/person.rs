@@ -81,7 +81,7 @@ pub struct PersonRole {
 /// A key that a user issued and may still know.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct GivenKey {
-    /// True for an agent's or application's key, which keeps working. A service account's key is
+    /// True for a key that keeps working: an agent's, an application's or an adopted one. Others are
     /// limited to the user's current role.
     pub is_agents: bool,
     /// The name of the agent, application or service account.

@@ -35,7 +35,6 @@ pub struct Projects {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewProject {
-    /// It cannot be changed later.
     #[schema(example = "support", pattern = "^[a-z][a-z0-9_-]{0,39}$")]
     pub name: String,
     /// A hard limit on all spending in the project. Change it later at `/api/budgets`.
@@ -49,6 +48,10 @@ pub struct NewProject {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProjectChanges {
+    /// A new name. Clients that name the project must use it from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(pattern = "^[a-z][a-z0-9_-]{0,39}$")]
+    pub name: Option<String>,
     /// The lowest role that may read prompts and tool results.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prompt_role: Option<AppRole>,

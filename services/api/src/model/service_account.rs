@@ -37,6 +37,8 @@ pub enum Scope {
     Stops,
     /// Documents that people and agents search in.
     Knowledge,
+    /// Export and apply the configuration of all projects. Needs the role admin in `default`.
+    Config,
 }
 
 /// A service account.
@@ -51,6 +53,8 @@ pub struct ServiceAccount {
     /// Active keys.
     #[schema(value_type = Vec<AccountKey>)]
     pub keys: Json<Vec<AccountKey>>,
+    /// Why the account or one of its keys does not work; null if all is well.
+    pub problem: Option<String>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
 }
@@ -128,6 +132,7 @@ impl Scope {
             Self::Settings => "settings",
             Self::Stops => "stops",
             Self::Knowledge => "knowledge",
+            Self::Config => "config",
         }
     }
 }

@@ -42,6 +42,9 @@ pub struct WebhookEndpoint {
     pub created_at: Timestamp,
     /// The signing secret. Null except in the response that creates or rotates it.
     pub secret: Option<String>,
+    /// Only in the response that creates it: another endpoint of the project with the same URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duplicate_of: Option<Uuid>,
 }
 
 /// All endpoints of a project.

@@ -10,6 +10,7 @@ pub mod boards;
 pub mod broker;
 pub mod budgets;
 pub mod claims;
+pub mod configuration;
 pub mod conversations;
 pub mod cost_report;
 pub mod deployments;

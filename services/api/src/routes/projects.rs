@@ -25,7 +25,7 @@ use crate::state::AppState;
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .routes(routes!(list_projects, create_project))
-        .routes(routes!(get_project, update_project))
+        .routes(routes!(get_project, update_project, delete_project))
         .routes(routes!(list_members))
         .routes(routes!(set_member, remove_member))
         .routes(routes!(list_billing_users))
@@ -67,9 +67,9 @@ async fn get_project(session: Session, Name(name): Name) -> ApiResult<Json<Proje
     Ok(Json(projects::get(&mut db, &name).await?))
 }
 
-/// Change, archive or restore a project
+/// Change, rename, archive or restore a project
 ///
-/// The project's admins set `prompt_role`. Only admins of the installation set `archived`.
+/// The project's admins set `prompt_role`. Admins of the installation set `name` and `archived`.
 #[utoipa::path(
     put, path = "/api/projects/{name}", tag = "projects", params(("name" = String, Path)),
     request_body = ProjectChanges, responses((status = 200, body = Project), Problems),
@@ -77,6 +77,23 @@ async fn get_project(session: Session, Name(name): Name) -> ApiResult<Json<Proje
 async fn update_project(Name(name): Name, change: Change<ProjectChanges>) -> ApiResult<Response> {
     change
         .run(async |db, changes| Reply::ok(&projects::update(db, &name, &changes).await?))
+        .await
+}
+
+/// Delete an empty project
+///
+/// Admins of the installation only. Its members and configuration are deleted with it. A project
+/// that has work, credentials or spending can only be archived.
+#[utoipa::path(
+    delete, path = "/api/projects/{name}", tag = "projects", params(("name" = String, Path)),
+    responses((status = 204, description = "Deleted"), Problems),
+)]
+async fn delete_project(Name(name): Name, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| {
+            projects::delete(db, &name).await?;
+            Ok(Reply::no_content())
+        })
         .await
 }
 

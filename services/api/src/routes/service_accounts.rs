@@ -24,6 +24,7 @@ pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .routes(routes!(list, create))
         .routes(routes!(delete))
+        .routes(routes!(adopt))
         .routes(routes!(create_key))
         .routes(routes!(delete_key))
 }
@@ -73,6 +74,23 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
     change
         .run(async |db, _| {
             data::service_accounts::delete(db, id).await?;
+            Ok(Reply::no_content())
+        })
+        .await
+}
+
+/// Adopt a service account
+///
+/// Admins only. Its active keys then depend on your role instead of their issuer's, so they keep
+/// working when that user leaves.
+#[utoipa::path(
+    post, path = "/api/service-accounts/{id}/adopt", tag = "service accounts",
+    params(("id" = Uuid, Path)), responses((status = 204), Problems),
+)]
+async fn adopt(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
+    change
+        .run(async |db, _| {
+            data::service_accounts::adopt(db, id).await?;
             Ok(Reply::no_content())
         })
         .await

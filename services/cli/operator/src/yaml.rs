@@ -3,6 +3,8 @@
 //! `saphyr-parser` parses. The values are built here because `serde-saphyr` reads decimals as
 //! floats, which loses digits of amounts of money.
 
+pub mod write;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +26,8 @@ pub struct Document {
     pub value: Value,
     /// The line of each part by its path: `templates.0.key`.
     lines: BTreeMap<String, usize>,
+    /// The same for keys. A nested value begins below its key.
+    key_lines: BTreeMap<String, usize>,
     /// The top-level keys whose values have an anchor.
     anchored: BTreeSet<String>,
 }
@@ -36,6 +40,14 @@ impl Document {
             let is_holder = |key: &str| key.starts_with("x-") || self.anchored.contains(key);
             members.retain(|key, _| is_field(key) || !is_holder(key));
         }
+    }
+
+    /// The line of the key that a path names, or of the nearest key around it. Keys may contain dots.
+    pub fn line_of_key(&self, mut path: &str) -> Option<usize> {
+        while !self.key_lines.contains_key(path) {
+            path = path.rsplit_once('.')?.0;
+        }
+        self.key_lines.get(path).copied()
     }
 
     /// The line of the part that a path names, or of the nearest part around it. An element of a
@@ -89,6 +101,7 @@ struct Reader {
     open: Vec<(Open, usize)>,
     path: Vec<String>,
     lines: BTreeMap<String, usize>,
+    key_lines: BTreeMap<String, usize>,
     anchors: BTreeMap<usize, Value>,
     anchored: BTreeSet<String>,
     parts: usize,
@@ -104,6 +117,7 @@ pub fn read(text: &str) -> Result<Document> {
         open: Vec::new(),
         path: Vec::new(),
         lines: BTreeMap::new(),
+        key_lines: BTreeMap::new(),
         anchors: BTreeMap::new(),
         anchored: BTreeSet::new(),
         parts: 0,
@@ -125,6 +139,7 @@ pub fn read(text: &str) -> Result<Document> {
     Ok(Document {
         value: reader.done.unwrap_or(Value::Null),
         lines: reader.lines,
+        key_lines: reader.key_lines,
         anchored: reader.anchored,
     })
 }
@@ -215,6 +230,9 @@ impl Reader {
             Event::Scalar(text, style, anchor, tag) => {
                 if let Some((Open::Object(members, name @ None), _)) = self.open.last_mut() {
                     ensure!(!members.contains_key(&*text), "{text} is given twice");
+                    let parents = self.path.iter().skip(1).map(String::as_str);
+                    let path: Vec<&str> = parents.chain([&*text]).collect();
+                    self.key_lines.insert(path.join("."), line);
                     let is_merge = text == "<<" && style == ScalarStyle::Plain;
                     ensure!(
                         !(is_merge && members.contains_key(MERGE)),

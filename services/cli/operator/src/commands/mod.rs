@@ -6,6 +6,7 @@ pub mod audit;
 pub mod backup;
 pub mod budget;
 pub mod call;
+pub mod config;
 pub mod costs;
 pub mod erase;
 pub mod github;

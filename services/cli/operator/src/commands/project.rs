@@ -47,6 +47,17 @@ pub enum Project {
         #[arg(long)]
         prompt_role: Role,
     },
+    /// Rename a project; its keys keep working
+    Rename {
+        #[command(flatten)]
+        named: Named,
+        /// The new name
+        #[arg(value_parser = project::name)]
+        new_name: String,
+    },
+    /// Delete an empty project, with its memberships and configuration
+    #[command(visible_alias = "delete")]
+    Remove(Named),
     /// Archive a project: it keeps its history and accepts no new work
     Archive(Named),
     /// Let an archived project accept work again
@@ -139,6 +150,16 @@ pub async fn run(command: Project) -> Result<()> {
                 "Reading prompts in {} now requires the role {role}.",
                 named.name
             );
+        }
+        Project::Rename { named, new_name } => {
+            update(&named.name, &json!({"name": new_name})).await?;
+            say!("Renamed {} to {new_name}.", named.name);
+            say!("Update DEVART_PROJECT, links and configuration files that have the old name.");
+        }
+        Project::Remove(Named { name }) => {
+            let remote = Remote::to_change().await?;
+            remote.delete(&format!("/api/projects/{name}")).await?;
+            say!("Deleted the project {name}.");
         }
         Project::Archive(Named { name }) => {
             update(&name, &json!({"archived": true})).await?;

@@ -21,8 +21,10 @@ use crate::table::Format;
 pub enum ServiceAccount {
     /// Create a service account and print its key, which is shown only once
     Add(Add),
-    /// List service accounts and their active keys
+    /// List service accounts, their active keys, and why any is broken
     List(Format),
+    /// Take over an account, so that its keys keep working when their issuer leaves
+    Adopt(Named),
     /// Create a second key; the old key works until it is revoked
     Rotate(Named),
     /// Revoke a key immediately
@@ -44,6 +46,8 @@ pub enum Scope {
     Stops,
     /// Documents in the knowledge base
     Knowledge,
+    /// `devart config`, for all projects. Needs the role admin in the project default
+    Config,
 }
 
 /// A new account.
@@ -88,6 +92,7 @@ impl Scope {
             Self::Settings => "settings",
             Self::Stops => "stops",
             Self::Knowledge => "knowledge",
+            Self::Config => "config",
         }
     }
 }
@@ -101,6 +106,9 @@ pub async fn run(command: ServiceAccount) -> Result<()> {
     {
         return Ok(());
     }
+    if matches!(command, ServiceAccount::Adopt(_)) {
+        return through_api::run(&Remote::to_change().await?, command).await;
+    }
     let is_read_only = matches!(command, ServiceAccount::List(_));
     if let Some(remote) = Remote::instead_of_database(is_read_only)? {
         return through_api::run(&remote, command).await;
@@ -109,6 +117,7 @@ pub async fn run(command: ServiceAccount) -> Result<()> {
     match command {
         ServiceAccount::Add(it) => add(&mut connection, &it).await?,
         ServiceAccount::List(_) => list(&mut connection).await?,
+        ServiceAccount::Adopt(_) => unreachable!("it uses the API"),
         ServiceAccount::Rotate(it) => rotate(&mut connection, &it.name).await?,
         ServiceAccount::Revoke(it) => revoke(&mut connection, &it).await?,
         ServiceAccount::Remove(it) => remove(&mut connection, &it.name).await?,
@@ -139,6 +148,7 @@ struct Account {
     name: String,
     role: String,
     scopes: String,
+    problem: Option<String>,
     key_id: Option<String>,
     expires_at: Option<OffsetDateTime>,
 }
@@ -146,7 +156,7 @@ struct Account {
 async fn list(connection: &mut PgConnection) -> Result<()> {
     let accounts: Vec<Account> = sqlx::query_as(
         "select a.name, a.role::text, array_to_string(a.scopes, ',') as scopes, k.key_id,
-            k.expires_at
+            k.expires_at, devart.service_account_problem(a.id) as problem
          from devart.service_accounts a
          left join lateral jsonb_to_recordset(devart.service_account_keys(a.id))
              as k (key_id text, expires_at timestamptz) on true
@@ -177,6 +187,9 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
             until.as_deref().unwrap_or("-"),
             it.scopes
         );
+        if let Some(problem) = it.problem {
+            say!("  {problem}");
+        }
     }
     Ok(())
 }

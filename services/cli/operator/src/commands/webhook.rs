@@ -191,6 +191,13 @@ async fn endpoints(remote: &Remote) -> Result<Vec<Value>> {
 }
 
 fn print_added(endpoint: &Value, output: Format) {
+    if let Some(other) = endpoint["duplicate_of"].as_str() {
+        warn!(
+            "warning: the endpoint {other} already has this URL, so events that match both arrive \
+             twice. To undo: devart webhook remove {}",
+            plain(&endpoint["id"])
+        );
+    }
     if output.json {
         return print_json(endpoint);
     }

@@ -13,6 +13,12 @@ const ACCOUNTS: &str = "/api/service-accounts";
 pub(super) async fn run(remote: &Remote, command: ServiceAccount) -> Result<()> {
     match command {
         ServiceAccount::Add(it) => add(remote, &it).await?,
+        ServiceAccount::Adopt(it) => {
+            let account = path(remote, &it.name).await?;
+            remote.post_empty(&format!("{account}/adopt")).await?;
+            say!("Adopted {}. Its keys now depend on your role.", it.name);
+            say!("Their issuer may have kept a copy: rotate and revoke them when you can.");
+        }
         ServiceAccount::Rotate(it) => {
             let keys = format!("{}/keys", path(remote, &it.name).await?);
             print_key(&remote.post(&keys, &json!({})).await?)?;

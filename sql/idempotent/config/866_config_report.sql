@@ -1,0 +1,63 @@
+-- What apply_config reports, from the installation's entries before and after it.
+
+-- Each added or removed entry, and each changed field of the others.
+create or replace function devart_private.config_changes(p_before jsonb, p_after jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with masked as materialized (
+        select devart_private.config_masked(p_before) as old,
+            devart_private.config_masked(p_after) as new
+    )
+    select coalesce(jsonb_agg(
+        jsonb_build_object('path', array_to_string(c.path, '.'), 'before', c.old,
+            'after', case when c.old = c.new then '"a new value"' else c.new end)
+        order by c.path), '[]')
+    from masked m, jsonb_each(p_before) b full join jsonb_each(p_after) a using (key), lateral (
+        select key::text[], devart_private.config_without_defaults(key::text[], m.old -> key),
+            devart_private.config_without_defaults(key::text[], m.new -> key)
+        where a.value is null or b.value is null
+        union all
+        select key::text[], b.value, a.value
+        where a.value <> b.value and jsonb_typeof(a.value) <> 'object'
+        union all
+        select key::text[] || f.name, m.old -> key -> f.name, m.new -> key -> f.name
+        from jsonb_object_keys(
+            case jsonb_typeof(a.value) when 'object' then a.value || b.value end) f (name)
+        where a.value -> f.name is distinct from b.value -> f.name
+    ) c (path, old, new)
+    where a.value is distinct from b.value and coalesce(c.old, c.new) is not null
+$$;
+
+-- p_entries: those of the file.
+create or replace function devart_private.config_warnings(
+    p_entries jsonb, p_before jsonb, p_after jsonb
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with entry as (select e.key, e.key::text[] as path, e.value from jsonb_each(p_entries) e)
+    select coalesce(jsonb_agg(
+        jsonb_build_object('path', array_to_string(w.path, '.'), 'message', w.message)
+        order by w.path), '[]')
+    from (
+        select trim_array(e.path, 1),
+            'skipped, because it does not exist. Create it, and apply the file again'
+        from entry e
+        where devart_private.config_kind(e.path) in ('budget', 'limits', 'shared_with')
+          and trim_array(e.path, 1) not in (select u.path from devart_private.config_subjects() u)
+        union
+        select e.path || u.field, format('%s is not set, so the stored value is kept', u.variable)
+        from entry e, devart_private.config_unset_variables(e.value) u where e.path[3] = 'webhooks'
+        union
+        select e.path, 'its signing secret is random. Set `secret`, or get a new one with '
+            '`devart webhook rotate`'
+        from entry e
+        where p_after -> e.key ->> 'format' = 'json' and not p_before ? e.key
+          and not e.value ? 'secret'
+        union
+        select array['projects', p.name, 'webhooks', n.name], format(
+            'the webhook %s has the same URL, so events that match both arrive twice', o.name)
+        from devart_private.webhook_endpoints n join devart.projects p on p.id = n.project_id
+        join devart_private.webhook_endpoints o
+            on (o.project_id, o.url) = (n.project_id, n.url) and o.id < n.id
+    ) w (path, message)
+$$;

@@ -1,0 +1,83 @@
+-- Deleting an empty project.
+
+-- Keeps credentials and definitions from being added to a project while it is deleted.
+create or replace function devart_private.hold_project()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart.projects p where p.id = new.project_id for key share;
+    if not found then
+        perform devart_private.refuse_argument('project_id', 'The project was deleted.', '23503');
+    end if;
+    return null;
+end
+$$;
+
+do $$
+declare
+    v_table text;
+begin
+    foreach v_table in array array[
+        'agents', 'gateway_keys', 'service_accounts', 'service_registry', 'workflows',
+        'github_rules']
+    loop
+        execute format(
+            'create or replace trigger hold_project after insert on devart.%I for each row
+                when (new.project_id <> %L) execute function devart_private.hold_project()',
+            v_table, devart.default_project());
+    end loop;
+end
+$$;
+
+-- A row in any table but these makes a project non-empty, so a new table is safe by default.
+-- Errors: 42501, 55000 it is "default" or not empty.
+create or replace function devart.delete_project(name text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_deleted constant name[] := '{
+        alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
+        project_members, project_retention, rate_limits, slack_channels, stops, tool_rules,
+        webhook_endpoints}';
+    v_id uuid;
+    v_table record;
+    v_has_rows boolean;
+begin
+    perform devart_private.require_installation_admin();
+    v_id := devart_private.project_to_manage(delete_project.name, 'admin');
+    if v_id = devart.default_project() then
+        perform devart_private.refuse_argument(
+            'name', 'The project "default" cannot be deleted.', '55000');
+    end if;
+    perform from devart.projects p where p.id = v_id for update;
+    for v_table in
+        select c.oid::regclass as id, c.relname, a.attname
+        from pg_class c join pg_attribute a on a.attrelid = c.oid
+        where c.relnamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)
+          and c.relkind in ('r', 'p') and not c.relispartition and c.relname <> 'audit_log'
+          and a.attname in ('project_id', 'publisher_project_id')
+        order by c.relname = any (v_deleted), c.relname not in ('agents', 'tasks'),
+            c.relnamespace <> 'devart'::regnamespace, c.relname
+    loop
+        if v_table.relname = any (v_deleted) then
+            execute format('delete from %s where project_id = $1', v_table.id) using v_id;
+            continue;
+        end if;
+        execute format('select exists (select from %s where %I = $1)', v_table.id, v_table.attname)
+        into v_has_rows using v_id;
+        if v_has_rows then
+            perform devart_private.refuse_argument('name', format(
+                'The project "%s" cannot be deleted, because it has %s. Archive it instead.',
+                delete_project.name,
+                replace(replace(v_table.relname, 'service_registry', 'services'), '_', ' ')),
+                '55000');
+        end if;
+    end loop;
+    update devart.service_registry s set shared_with = array_remove(s.shared_with, v_id)
+    where v_id = any (s.shared_with);
+    perform devart_private.sync_webhook_topic();
+    delete from devart.projects p where p.id = v_id;
+    -- The admins of the installation can still read its history.
+    update devart.audit_log l set project_id = devart.default_project() where l.project_id = v_id;
+end
+$$;
