@@ -93,6 +93,8 @@ pub struct ModelCall {
     pub first_byte_ms: Option<i32>,
     pub duration_ms: Option<i32>,
     pub created_at: Timestamp,
+    /// When its request and response were erased.
+    pub erased_at: Option<Timestamp>,
 }
 
 /// A model call with its request and response. They are null while it runs, for a refusal, and if

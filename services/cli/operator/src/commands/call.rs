@@ -61,6 +61,7 @@ const FIELDS: &[Column] = &[
     ("partly priced", "partly_priced"),
     ("output cap", "output_cap"),
     ("milliseconds", "duration_ms"),
+    ("erased", "erased_at"),
 ];
 
 /// What can be done with model calls.
