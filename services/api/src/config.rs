@@ -187,6 +187,10 @@ pub struct ConsoleArgs {
     /// Minutes of inactivity after which the console signs a user out.
     #[arg(long, env = "API_CONSOLE_IDLE_MINUTES", default_value = "480")]
     pub console_idle_minutes: NonZeroU32,
+
+    /// The console suggests commands for a clone of the repository. `devart up` sets it.
+    #[arg(long, env = "API_CONSOLE_IN_CLONE")]
+    pub console_in_clone: bool,
 }
 
 /// How people sign in where there is no Supabase Auth.

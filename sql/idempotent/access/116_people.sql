@@ -73,6 +73,24 @@ begin
 end
 $$;
 
+-- Empty where anyone may have an account: with open sign-up, or with Supabase Auth.
+create or replace function devart.admins_to_ask()
+returns text[] language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart.my_user_id() is null or devart.get_my_role() is not null
+       or devart_private.sign_up_is_open() or not devart_private.keeps_accounts() then
+        return '{}';
+    end if;
+    return array(
+        select u.email::text
+        from devart_private.members_of(devart.default_project()) m
+        join auth.users u on u.id = m.user_id
+        where m.role = 'admin' and u.email <> ''
+        order by u.last_sign_in_at desc nulls last, u.email limit 3);
+end
+$$;
+
 -- Lets somebody come with this role, for seven days. Whoever serves people mails the link: an admin
 -- who had it could come in somebody else's name, and approve what is their own.
 -- Errors: 22023, 23505 there is an account with this address, 42501.

@@ -27,6 +27,10 @@ begin
     perform devart_private.require_supervisor('people');
     perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
     v_approval := devart_private.open_approval(approve_budget.approval_id);
+    if v_approval.subject = 'allowance' then
+        perform devart_private.change_allowance(v_approval, approve_budget.amount_usd);
+        return devart.decide_approval(v_approval.id, 'approve', approve_budget.comment);
+    end if;
     select w.needed_usd into v_least_usd from devart_private.budget_waits w
     where w.task_id = v_approval.subject_id and v_approval.subject = 'budget'
       and not v_approval.detail ? 'call_limit';

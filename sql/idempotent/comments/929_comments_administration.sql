@@ -7,6 +7,12 @@ comment on function devart.invite_user is
 comment on function devart.set_user_suspended is
     'Suspends a user, which ends their sessions and blocks their personal keys, or ends the '
     'suspension. For admins of the installation. Returns the keys that the user issued.';
+comment on function devart.user_projects is
+    'Lists each user''s role, personal keys and spending this month (UTC), by project. Admins of '
+    'the installation get all projects, a project''s admins the current one, and others nothing.';
+comment on function devart.admins_to_ask is
+    'For a user without a role: the email addresses of up to three admins of the installation. '
+    'Empty with open sign-up or Supabase Auth.';
 comment on function devart.suspended_users is
     'Lists suspended users. Empty except for admins of the installation.';
 comment on function devart.set_group_role is

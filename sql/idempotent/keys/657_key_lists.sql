@@ -15,9 +15,9 @@ begin
 end
 $$;
 
--- What the keys of a project have spent in this month (UTC).
-create or replace function devart_private.key_spending(p_project_id uuid)
-returns table (key_id uuid, user_id uuid, usd numeric) language sql stable
+-- What a project has spent in this month (UTC). The nil UUID stands for no key or no user.
+create or replace function devart_private.month_spending(p_project_id uuid)
+returns table (key_id uuid, user_id uuid, spent_usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select d.key_id, d.user_id, sum(d.spent_usd)
     from (
@@ -28,8 +28,14 @@ set search_path = pg_catalog, pg_temp as $$
             p_project_id) r
     ) d
     where d.day >= date_trunc('month', now() at time zone 'UTC')::date
-      and d.key_id <> '00000000-0000-0000-0000-000000000000'
     group by d.key_id, d.user_id
+$$;
+
+create or replace function devart_private.key_spending(p_project_id uuid)
+returns table (key_id uuid, user_id uuid, usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select m.* from devart_private.month_spending(p_project_id) m
+    where m.key_id <> '00000000-0000-0000-0000-000000000000'
 $$;
 
 -- Errors: 22023 max_rows is not 1 to 1000.

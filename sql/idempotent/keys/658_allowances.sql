@@ -82,10 +82,11 @@ begin
     end if;
     insert into devart.approvals as a (
         project_id, subject, subject_id, digest, action, summary, cost_usd, quorum, requested_by,
-        expires_at)
+        detail, expires_at)
     select v_project_id, 'allowance', v_budget.id, sha256(t.terms), t.terms,
         format('%s asks for $%s more', v_member, amount_usd), amount_usd,
         devart_private.setting_number('approval_quorum')::int, v_user_id,
+        jsonb_build_object('member', v_member),
         least(v_budget.window_end, now() + make_interval(
             secs => devart_private.setting_number('approval_expiry_seconds')::float8))
     from devart_private.allowance_terms(v_budget, v_member, amount_usd, reason) as t (terms)
@@ -96,6 +97,25 @@ begin
             'amount_usd', 'Your earlier request is still waiting for a decision.', '55000');
     end if;
     return v_id;
+end
+$$;
+
+-- Other approvers read the member's terms, also in chats, so they must never grant more than those
+-- say. Errors: 22023.
+create or replace function devart_private.change_allowance(
+    p_approval devart.approvals, p_usd numeric
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (p_usd >= 0.01) is not true then
+        perform devart_private.refuse_argument('amount_usd', 'must be at least 0.01');
+    elsif p_usd > p_approval.cost_usd and p_approval.quorum > 1 then
+        perform devart_private.refuse_argument('amount_usd', format(
+            'must be at most %s, because the request needs several approvers',
+            trim_scale(p_approval.cost_usd)));
+    end if;
+    update devart.approvals a set cost_usd = round(p_usd, 6) where a.id = p_approval.id;
 end
 $$;
 

@@ -170,7 +170,8 @@ fn rabbitmq(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Part> {
     })
 }
 
-fn api(layout: &Layout, settings: Settings) -> Result<Part> {
+fn api(layout: &Layout, mut settings: Settings) -> Result<Part> {
+    settings.insert("API_CONSOLE_IN_CLONE".to_owned(), "true".to_owned());
     service(layout, "api", "devart-api", environment::of_api(settings))
 }
 

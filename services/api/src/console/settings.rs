@@ -29,6 +29,8 @@ pub struct Settings {
     docs_url: Option<String>,
     /// People who do nothing for so long are signed out.
     idle_minutes: NonZeroU32,
+    /// Whether this is the local stack, which has the demo and the examples.
+    is_clone: bool,
 }
 
 /// The console of this installation.
@@ -67,6 +69,7 @@ impl Console {
                 grafana_url: grafana.map(String::from),
                 docs_url: docs.map(String::from),
                 idle_minutes: args.console_idle_minutes,
+                is_clone: args.console_in_clone,
             },
             policy: HeaderValue::from_str(&policy).context("a URL is not valid text")?,
             base_path: base_path.to_owned(),

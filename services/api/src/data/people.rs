@@ -10,12 +10,21 @@ use crate::model::scalar::Timestamp;
 use crate::model::service_account::AppRole;
 
 /// Two may have one address: an account, and an invitation that Supabase Auth has not met yet.
-const LIST: &str = "
-    select * from (
-        select lower(u.email) || ' ' || u.id as place, u.id, u.email, u.role::text as role,
-               u.last_sign_in_at, u.invited_until, u.known_at, s.suspended_at
-        from devart.users() u left join devart.suspended_users() s on s.user_id = u.id
-    ) listed where true";
+fn select(with_projects: bool) -> QueryBuilder<Postgres> {
+    QueryBuilder::new(format!(
+        "select * from (
+            select lower(u.email) || ' ' || u.id as place, u.id, u.email, u.role::text as role,
+                   u.last_sign_in_at, u.invited_until, u.known_at, s.suspended_at,
+                   case when {with_projects} then coalesce(p.projects, '[]') end as projects
+            from devart.users() u
+            left join devart.suspended_users() s on s.user_id = u.id
+            left join (
+                select m.user_id, jsonb_agg(m order by m.project) as projects
+                from devart.user_projects() m where {with_projects} group by m.user_id
+            ) p on p.user_id = u.id
+        ) listed where true"
+    ))
+}
 
 impl Listed for Person {
     type Place = String;
@@ -32,12 +41,13 @@ pub async fn list(
     filter: PersonFilter,
     limit: Limit,
 ) -> sqlx::Result<Page<Person>> {
-    page(db, QueryBuilder::new(LIST), filter.cursor, limit).await
+    let query = select(filter.with_projects == Some(true));
+    page(db, query, filter.cursor, limit).await
 }
 
 /// One of those whom the caller may know.
 pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Person> {
-    let mut query = QueryBuilder::<Postgres>::new(LIST);
+    let mut query = select(true);
     query.push(" and id = ").push_bind(id);
     query.build_query_as().fetch_one(db).await
 }

@@ -7,7 +7,7 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 use super::Validate;
-use super::scalar::Timestamp;
+use super::scalar::{Timestamp, Usd};
 use super::service_account::AppRole;
 use crate::error::{ApiError, ApiResult};
 
@@ -30,6 +30,23 @@ pub struct Person {
     pub known_at: Vec<String>,
     /// Null unless the user is suspended. Only for admins.
     pub suspended_at: Option<Timestamp>,
+    /// In lists, only with `with_projects`. Admins of the installation get all projects, a
+    /// project's admins the current one, and others none.
+    #[sqlx(json(nullable))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub projects: Option<Vec<UserProject>>,
+}
+
+/// A user's role, keys and spending in one project.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct UserProject {
+    pub project: String,
+    /// Null for a former member.
+    pub role: Option<AppRole>,
+    /// Personal gateway keys that are neither revoked nor expired.
+    pub keys: i64,
+    /// Spent by their personal keys and their tasks in this month (UTC).
+    pub spent_usd: Usd,
 }
 
 /// Which people to list, by address.
@@ -41,6 +58,8 @@ pub struct PersonFilter {
     pub limit: Option<u32>,
     /// `next_cursor` of the previous page.
     pub cursor: Option<String>,
+    /// Also return each user's `projects`.
+    pub with_projects: Option<bool>,
 }
 
 /// A user to invite.

@@ -214,6 +214,13 @@ pub struct Me {
     pub reads_all_costs: bool,
     /// Whether your role may read the project's prompts and tool results.
     pub reads_prompts: bool,
+    /// False: for a shared service you see only your project's spending, and no budget.
+    pub reads_shared_costs: bool,
+    /// For a user without a role: the email addresses of up to three admins. Absent with open
+    /// sign-up or Supabase Auth.
+    #[sqlx(skip)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub admins_to_ask: Vec<String>,
 }
 
 impl SignOutScope {

@@ -32,6 +32,7 @@ async fn me(session: Session) -> ApiResult<Json<Me>> {
         Identity::Person { email, .. } => {
             me.email.clone_from(email);
             me.has_telegram_link = data::me::has_telegram_link(&mut db).await?;
+            me.admins_to_ask = data::me::admins_to_ask(&mut db).await?;
         }
         Identity::ServiceAccount { .. } => {}
     }
